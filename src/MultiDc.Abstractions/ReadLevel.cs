@@ -36,11 +36,27 @@ public readonly record struct ReadLevel
     /// <summary>How old the state may be. Null: any age if <see cref="IsLocal"/>, otherwise no limit is needed.</summary>
     public TimeSpan? MaxStaleness { get; }
 
-    /// <summary>The session, if this is a session read. Otherwise null.</summary>
+    /// <summary>The session of a read with the level <see cref="Session"/>. Otherwise null.</summary>
     public ReadSession? OfSession { get; }
 
     /// <summary>True if a linearizable read goes to the local datacenter's replica first, see <see cref="LinearizableFollower"/>.</summary>
     public bool PrefersOwnReplica { get; }
+
+    /// <summary>The key and the revision of a read with the level <see cref="AtLeast"/>. Otherwise null.</summary>
+    public (string Key, Revision Revision)? Minimum { get; private init; }
+
+    /// <summary>
+    /// Returns a state that includes a certain write, such as one that this process has just made. A nearby replica serves the read without
+    /// asking any other if it has applied that write. Otherwise, and if the two keys are in different shards, the read is linearizable.
+    /// Later writes may be missing, for an unlimited time. Its <see cref="Kind"/> is <see cref="ReadLevelKind.Session"/>.
+    /// </summary>
+    /// <param name="key">A key of that write, in the keyspace that is read.</param>
+    /// <param name="revision">
+    /// The result's revision of a write within one shard, or the key's <see cref="KeyValueEntry.ModifyRevision"/>. The result of a write to
+    /// several shards has the revision of only one of them, so it must not be used. Zero accepts a state of any age.
+    /// </param>
+    public static ReadLevel AtLeast(string key, Revision revision) =>
+        new(ReadLevelKind.Session) { Minimum = (key ?? throw new ArgumentNullException(nameof(key)), revision) };
 
     /// <summary>
     /// Returns a state that is at most this old, from a replica that can prove it, if possible the local datacenter's. Otherwise the read
@@ -66,7 +82,7 @@ public readonly record struct ReadLevel
     {
         ReadLevelKind.Linearizable => PrefersOwnReplica ? "linearizable, by a follower" : "linearizable",
         ReadLevelKind.BoundedStaleness => $"at most {MaxStaleness!.Value.TotalMilliseconds:0.###} ms old",
-        ReadLevelKind.Session => "session",
+        ReadLevelKind.Session => Minimum is { } minimum ? $"at least revision {minimum.Revision}" : "session",
         _ => "local",
     };
 }

@@ -281,7 +281,7 @@ internal sealed partial class MultiDcClient
     private ShardScan ScanOf(
         KeyspaceDescriptor descriptor, int number, ScanRequest request, Func<TimeSpan> patience, CancellationToken cancellationToken,
         WatchToken? atLeast = null) =>
-        new(request with { HasPriority = hasPriority }, async next =>
+        new(request with { HasPriority = hasPriority, AllowsFollower = !request.CountsOnly }, async next =>
         {
             var shard = descriptor.ShardAt(number);
             var read = session?.Begin(shard);

@@ -108,6 +108,15 @@ internal sealed partial class MultiDcClient(
         }
 
         var shard = RingSnapshot.ShardOf(descriptor, key.Span);
+        if (level.Minimum is var (written, revision))
+        {
+            // Revisions of different shards cannot be compared. A session may have seen a later one.
+            var isEnough = session is null && RingSnapshot.ShardOf(descriptor, System.Text.Encoding.UTF8.GetBytes(written)) == shard;
+            return isEnough
+                ? router.ReadSinceAsync(shard, descriptor.FullPlaces, key, revision, deadline.Remaining, hasPriority, cancellationToken)
+                : ReadAsync(descriptor, key, ReadLevel.Linearizable, deadline, cancellationToken);
+        }
+
         return session is null && level.OfSession is null
             ? AskAsync(shard, descriptor, key, level, null, deadline, cancellationToken)
             : ReadInSessionAsync(shard, descriptor, key, level, deadline, cancellationToken);

@@ -87,6 +87,9 @@ internal sealed class FakeDatacenters : IDatacenterLinks
     /// <summary>Which replicas were asked to write or read.</summary>
     public List<ReplicaPlace> Asked { get; } = [];
 
+    /// <summary>A key that a transaction holds forever.</summary>
+    public byte[]? HeldKey { get; set; }
+
     /// <summary>Replicas that serve nothing.</summary>
     public HashSet<ReplicaPlace> NotReady { get; } = [];
 
@@ -168,7 +171,9 @@ internal sealed class FakeDatacenters : IDatacenterLinks
                 : world.Write(address.Datacenter, request);
         }
 
-        public Task<ReadResult> ReadAsync(ReadRequest request)
+        public Task<ReadResult> ReadAsync(ReadRequest request) => ReadAsync(request, mayWait: true);
+
+        private Task<ReadResult> ReadAsync(ReadRequest request, bool mayWait)
         {
             lock (world.Reads)
             {
@@ -176,12 +181,19 @@ internal sealed class FakeDatacenters : IDatacenterLinks
                 world.Asked.Add(address.Place);
             }
 
+            if (world.HeldKey is { } held && request.Key.Span.SequenceEqual(held))
+            {
+                var refusal = new ReadRejected(RejectionReason.Overloaded, "a transaction holds the key") { MustWait = true };
+                return mayWait ? Never<ReadResult>() : Task.FromResult<ReadResult>(refusal);
+            }
+
             return world.NotReady.Contains(address.Place) ? Refused : world.Read(address.Datacenter, request);
         }
 
         public async Task<WriteManyReply> WriteManyAsync(WriteManyRequest request) => new(await Task.WhenAll(request.Writes.Select(WriteAsync)));
 
-        public async Task<ReadManyReply> ReadManyAsync(ReadManyRequest request) => new(await Task.WhenAll(request.Reads.Select(ReadAsync)));
+        public async Task<ReadManyReply> ReadManyAsync(ReadManyRequest request) =>
+            new(await Task.WhenAll(request.Reads.Select(read => ReadAsync(read, request.MayWait))));
 
         public Task<ReadResult> ReadStaleAsync(StaleReadRequest request)
         {

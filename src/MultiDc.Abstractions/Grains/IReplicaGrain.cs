@@ -221,6 +221,12 @@ public sealed record ReadRequest([property: Id(0)] ReadOnlyMemory<byte> Key, [pr
     /// <summary>True if a follower may serve the read. Silos up to release 0.4.0 name the leader instead.</summary>
     [Id(6)]
     internal bool AllowsFollower { get; init; }
+
+    /// <summary>
+    /// If set, a replica that has applied this revision may answer without a confirmation. Silos up to release 0.5.0 always confirm.
+    /// </summary>
+    [Id(7)]
+    internal ulong? AtLeast { get; init; }
 }
 
 /// <summary>A read of a replica's own state.</summary>
@@ -329,6 +335,10 @@ public sealed record ScanRequest : ITicketedRequest
     /// <summary>Only from silos.</summary>
     [Id(13)]
     internal SplitMessage? Split { get; init; }
+
+    /// <summary>True if a follower may serve the page. Silos up to release 0.5.0 name the leader instead.</summary>
+    [Id(14)]
+    internal bool AllowsFollower { get; init; }
 
     /// <summary>Returns the arguments of the constructor.</summary>
     public void Deconstruct(out ReadOnlyMemory<byte> Prefix, out ReadOnlyMemory<byte>? After, out int MaxEntries, out TimeSpan Timeout)

@@ -111,6 +111,7 @@ internal sealed class AttemptLoop<TReply>(ShardRequest request, Func<ReplicaCall
         else
         {
             NoteNoReply(request.DescribeNotConnected());
+            request.BlameFollower(FollowerFault.Failed);
             MoveOn(new(AttemptAction.TryNext));
         }
     }
@@ -189,6 +190,11 @@ internal sealed class AttemptLoop<TReply>(ShardRequest request, Func<ReplicaCall
             }
         }
 
+        if (!verdict.MustWait)
+        {
+            request.BlameFollower(refused.Reply.IsCompletedSuccessfully ? FollowerFault.Refused : FollowerFault.Failed);
+        }
+
         MoveOn(verdict);
         return true;
     }
@@ -255,7 +261,11 @@ internal sealed class AttemptLoop<TReply>(ShardRequest request, Func<ReplicaCall
         }
     }
 
-    private void NoteSilenceOf(OpenAttempt attempt) => NoteNoReply($"the replica in {attempt.Replica} did not answer in time");
+    private void NoteSilenceOf(OpenAttempt attempt)
+    {
+        request.BlameFollower(FollowerFault.Silent);
+        NoteNoReply($"the replica in {attempt.Replica} did not answer in time");
+    }
 
     private void NoteNoReply(string why)
     {

@@ -24,7 +24,7 @@ internal sealed class ReplicaBatchers(ReplicaAddress replica, BundleWay way, Wri
 
     public Task<WriteResult> WriteAloneAsync(IReplicaGrain grain, WriteRequest request) => writes.AskOneAsync(grain, request);
 
-    public Task<ReadResult> ReadAloneAsync(IReplicaGrain grain, ReadRequest request) => reads.AskOneAsync(grain, request);
+    public Task<ReadResult> ReadAloneAsync(IReplicaGrain grain, ReadRequest request) => reads.AskAndWaitAsync(grain, request);
 
     /// <summary>The way that the next request shares with other shards. Null if it must go to this replica alone.</summary>
     public BundleWay? FindWay(IDatacenterLink link) => way.IsOpen(link) && !apart.IsOn ? way : null;

@@ -57,7 +57,12 @@ internal sealed class WriteKind(ShardRouterMetrics? metrics) : RequestKind<Write
 /// <summary>Linearizable reads of single keys.</summary>
 internal sealed class ReadKind(ShardRouterMetrics? metrics) : RequestKind<ReadRequest, ReadResult>(metrics)
 {
-    public override Task<ReadResult> AskOneAsync(IReplicaGrain grain, ReadRequest request)
+    // In a shared call, a follower reports a held key instead of waiting for it. Its silence then always means that it is at fault.
+    public override Task<ReadResult> AskOneAsync(IReplicaGrain grain, ReadRequest request) =>
+        request.AllowsFollower ? AskWithoutWaitingAsync(grain, request) : AskAndWaitAsync(grain, request);
+
+    /// <summary>If a transaction holds the key, the replica waits for it.</summary>
+    public Task<ReadResult> AskAndWaitAsync(IReplicaGrain grain, ReadRequest request)
     {
         CountCall();
         return grain.ReadAsync(request);
@@ -78,4 +83,7 @@ internal sealed class ReadKind(ShardRouterMetrics? metrics) : RequestKind<ReadRe
         && results[position] is not ReadRejected { Reason: RejectionReason.LoginRequired } ? results[position] : null;
 
     public override CallBatcher<ReadRequest, ReadResult> BatcherOf(ReplicaBatchers replica) => replica.Reads;
+
+    private async Task<ReadResult> AskWithoutWaitingAsync(IReplicaGrain grain, ReadRequest request) =>
+        (await AskManyAsync(grain, [request]).ConfigureAwait(false))[0];
 }

@@ -11,6 +11,11 @@ internal sealed partial class ShardRequest
     /// <summary>The number of further refusals or silences after which the request ends before its deadline.</summary>
     public int TriesLeft { get; set; } = int.MaxValue;
 
+    /// <summary>True if a follower would wait for a held key without saying so.</summary>
+    public bool MayWaitAtFollower { get; set; }
+
+    public bool IsScan { get; set; }
+
     /// <summary>True if the request ends now, although time is left.</summary>
     public bool HasGivenUp => Missing is not null || TriesLeft <= 0;
 
@@ -48,23 +53,31 @@ internal sealed partial class ShardRequest
     /// <summary>Remembers the replica that has served the request, so that the next request of this kind begins there.</summary>
     public void NoteServed(OpenAttempt attempt)
     {
+        if (attempt.IsAtFollower)
+        {
+            Followers?.NoteAnswer(isWrite: false);
+            return;
+        }
+
         // A late answer may come from a former leader.
-        if (!attempt.IsAtFollower && (attempt.Replica == search.Current || firstReplicas.Get(shard) is null))
+        if (attempt.Replica == search.Current || firstReplicas.Get(shard) is null)
         {
             firstReplicas.Set(shard, attempt.Replica);
         }
     }
 
     /// <summary>Makes the next request begin elsewhere than at the current replica.</summary>
-    public void ForgetReplica()
-    {
-        // A wait for a transaction is not the follower's fault.
-        if (!isAside)
-        {
-            Followers?.Avoid(shard);
-        }
+    public void ForgetReplica() => firstReplicas.Forget(shard, search.Current);
 
-        firstReplicas.Forget(shard, search.Current);
+    /// <summary>If the current replica is a follower, other requests stop using it.</summary>
+    public void BlameFollower(FollowerFault fault)
+    {
+        // Neither a wait for a transaction nor a short timeout is the follower's fault.
+        var mayWait = IsAlone || MayWaitAtFollower;
+        if (fault == FollowerFault.Failed || (!mayWait && (fault == FollowerFault.Refused || Elapsed >= 2 * rules.RoundTrip)))
+        {
+            Followers?.Avoid(shard, fault, onlyForScans: IsScan);
+        }
     }
 
     /// <summary>Chooses the next replica. Returns the pause before the next attempt, or null if there will be none.</summary>

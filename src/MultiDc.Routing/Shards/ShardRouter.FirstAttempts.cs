@@ -16,7 +16,7 @@ public sealed partial class ShardRouter
     // False if the request must begin as a ShardRequest. "writeBytes" is zero for a read.
     private bool TryBeginFirst(
         ShardId shard, IReadOnlyList<ReplicaPlace> replicas, TimeSpan timeout, long writeBytes, CancellationToken cancellationToken,
-        out FirstAttempt first)
+        out FirstAttempt first, Batchers? way = null)
     {
         first = default;
         if (Through is not null || WriteHere is not null || cancellationToken.IsCancellationRequested || ended.IsCancellationRequested
@@ -37,7 +37,7 @@ public sealed partial class ShardRouter
         var isWrite = writeBytes > 0;
         var follower = isWrite ? null : followers.Find(shard, replicas, leader);
         var replica = follower ?? leader;
-        var batcher = batchers.Of(ReplicaAddress.Of(shard, replica));
+        var batcher = (way ?? batchers).Of(ReplicaAddress.Of(shard, replica));
         if ((follower is not null && !links.TryGetLink(replica.Datacenter, out link))
             || !link.TryGetGrain<IReplicaGrain>(batcher.Key, out var grain))
         {

@@ -23,6 +23,7 @@ public sealed partial class ShardRouter
         if (fromFollower.IsCompleted && await fromFollower.ConfigureAwait(false) is { } outcome)
         {
             fromLeader.Ignore();
+            followers.NoteAnswer(isWrite: true);
             return outcome;
         }
 
@@ -50,7 +51,7 @@ public sealed partial class ShardRouter
         catch (Exception exception)
         {
             LogNoOutcome(logger, follower, exception.Message);
-            followers.Avoid(follower.Shard);
+            followers.Avoid(follower.Shard, FollowerFault.Failed);
             return null;
         }
     }

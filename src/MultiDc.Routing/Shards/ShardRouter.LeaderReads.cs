@@ -3,7 +3,7 @@ using MultiDc.Grains;
 
 namespace MultiDc.Routing.Shards;
 
-/// <summary>Linearizable reads by the shard's leader. If that is far, the local follower reads single keys instead.</summary>
+/// <summary>Linearizable reads by the shard's leader. If that is far, the local follower reads keys and pages instead.</summary>
 public sealed partial class ShardRouter
 {
     /// <summary>Reads one key, linearizably.</summary>
@@ -16,7 +16,13 @@ public sealed partial class ShardRouter
     internal Task<ReadResult> ReadAsync(
         ShardId shard, IReadOnlyList<ReplicaPlace> replicas, ReadOnlyMemory<byte> key, TimeSpan timeout, bool hasPriority,
         CancellationToken cancellationToken, bool mayBeStale = false) =>
-        GetAsync(shard, replicas, key, WaitTime.Require(timeout), hasPriority, mayBeStale, cancellationToken);
+        GetAsync(shard, replicas, new(key, hasPriority, mayBeStale), WaitTime.Require(timeout), cancellationToken);
+
+    /// <summary>Reads one key like a linearizable get, but a replica that has applied the revision needs no confirmation.</summary>
+    internal Task<ReadResult> ReadSinceAsync(
+        ShardId shard, IReadOnlyList<ReplicaPlace> replicas, ReadOnlyMemory<byte> key, Revision minimum, TimeSpan timeout, bool hasPriority,
+        CancellationToken cancellationToken) =>
+        GetAsync(shard, replicas, new(key, hasPriority, AtLeast: minimum), WaitTime.Require(timeout), cancellationToken);
 
     /// <summary>Reads one page of a shard, linearizably.</summary>
     /// <remarks>The request's own timeout is ignored. The replica gets the remaining part of <paramref name="timeout"/>.</remarks>
@@ -24,13 +30,18 @@ public sealed partial class ShardRouter
         ShardId shard, IReadOnlyList<ReplicaPlace> replicas, ScanRequest page, TimeSpan timeout,
         CancellationToken cancellationToken = default)
     {
+        var follower = page is { AllowsFollower: true, HasPriority: false }
+            ? followers.Find(shard, replicas, leaders.Get(shard), isScan: true)
+            : null;
         var request = page.MayBeStale
             ? NewNearRequest(shard, replicas, timeout, cancellationToken)
-            : NewRequest(shard, replicas, timeout, cancellationToken, hasPriority: page.HasPriority);
+            : NewRequest(shard, replicas, timeout, cancellationToken, hasPriority: page.HasPriority, follower: follower);
+        request.IsScan = true;
         request.HasLargeReply = !page.HasPriority && !page.CountsOnly;
         return ReadFromLeaderAsync<ScanReply>(
             request,
-            call => call.Grain.ScanAsync(page with { Timeout = call.Timeout, Origin = origin }).WaitAsync(call.Lost),
+            call => call.Grain.ScanAsync(page with { Timeout = call.Timeout, Origin = origin, AllowsFollower = call.AllowsFollower })
+                .WaitAsync(call.Lost),
             static rejection => new([], false, rejection));
     }
 
@@ -50,9 +61,9 @@ public sealed partial class ShardRouter
         ReadFromLeaderAsync<ReadManyReply>(
             NewGet(shard, replicas, timeout, hasPriority: false, cancellationToken),
             call => call.Grain.ReadManyAsync(
-                new(Array.ConvertAll(keys, key => GetOf(call, key, hasPriority: false, mayBeStale)))
+                new(Array.ConvertAll(keys, key => GetOf(call, shard, new(key, MayBeStale: mayBeStale))))
                 {
-                    MayWait = true,
+                    MayWait = call.IsAlone || !call.AllowsFollower,
                 }).WaitAsync(call.Lost),
             static rejection => new([rejection]));
 
@@ -68,45 +79,54 @@ public sealed partial class ShardRouter
             rejection => new([], after, null, rejection));
 
     private async Task<ReadResult> GetAsync(
-        ShardId shard, IReadOnlyList<ReplicaPlace> replicas, ReadOnlyMemory<byte> key, TimeSpan timeout, bool hasPriority, bool mayBeStale,
-        CancellationToken cancellationToken)
+        ShardId shard, IReadOnlyList<ReplicaPlace> replicas, KeyRead read, TimeSpan timeout, CancellationToken cancellationToken)
     {
         using var span = RequestSpans.Begin("read", shard);
-        if (hasPriority || !TryBeginFirst(shard, replicas, timeout, writeBytes: 0, cancellationToken, out var first))
+        var way = read is { AtLeast: null, MayBeStale: false } ? batchers : unconfirmedBatchers;
+        if (read.HasPriority || !TryBeginFirst(shard, replicas, timeout, writeBytes: 0, cancellationToken, out var first, way))
         {
-            var get = NewGet(shard, replicas, timeout, hasPriority, cancellationToken);
-            return span.Tell(await GetWithRetriesAsync(get, key, hasPriority, mayBeStale).ConfigureAwait(false));
+            var get = NewGet(shard, replicas, timeout, read.HasPriority, cancellationToken, way);
+            return span.Tell(await GetWithRetriesAsync(get, read).ConfigureAwait(false));
         }
 
-        var reply = first.Call.ReadAsync(GetOf(first.Call, key, hasPriority, mayBeStale));
+        var reply = first.Call.ReadAsync(GetOf(first.Call, shard, read));
         await lateCalls.WaitAsync(reply, cancellationToken).ConfigureAwait(false);
         if (reply is { IsCompletedSuccessfully: true, Result: ReadServed served } && TryReportPrompt(first, isWrite: false))
         {
             first.Admission.Leave(isWrite: false);
+            if (first.Call.AllowsFollower)
+            {
+                followers.NoteAnswer(isWrite: false);
+            }
+
             return span.Tell(served);
         }
 
         var request = TakeOver(first, reply, shard, replicas, timeout, writeBytes: 0, cancellationToken);
-        return span.Tell(await GetWithRetriesAsync(request, key, hasPriority, mayBeStale).ConfigureAwait(false));
+        return span.Tell(await GetWithRetriesAsync(request, read).ConfigureAwait(false));
     }
 
-    private Task<ReadResult> GetWithRetriesAsync(ShardRequest request, ReadOnlyMemory<byte> key, bool hasPriority, bool mayBeStale) =>
+    private Task<ReadResult> GetWithRetriesAsync(ShardRequest request, KeyRead read) =>
         ReadFromLeaderAsync<ReadResult>(
-            request, call => call.ReadAsync(GetOf(call, key, hasPriority, mayBeStale)), static rejection => rejection, hasSpan: true);
+            request, call => call.ReadAsync(GetOf(call, request.Shard, read)), static rejection => rejection, hasSpan: true);
 
     // Leases and membership, which have priority, must not depend on a second replica.
     private ShardRequest NewGet(
-        ShardId shard, IReadOnlyList<ReplicaPlace> replicas, TimeSpan timeout, bool hasPriority, CancellationToken cancellationToken)
+        ShardId shard, IReadOnlyList<ReplicaPlace> replicas, TimeSpan timeout, bool hasPriority, CancellationToken cancellationToken,
+        Batchers? way = null)
     {
         var follower = hasPriority ? null : followers.Find(shard, replicas, leaders.Get(shard));
-        return NewRequest(shard, replicas, timeout, cancellationToken, writeBytes: 0, hasPriority, follower);
+        return NewRequest(shard, replicas, timeout, cancellationToken, writeBytes: 0, hasPriority, follower, way: way);
     }
 
-    private ReadRequest GetOf(ReplicaCall call, ReadOnlyMemory<byte> key, bool hasPriority, bool mayBeStale) => new(key, call.Timeout)
+    private ReadRequest GetOf(ReplicaCall call, ShardId shard, KeyRead read) => new(read.Key, call.Timeout)
     {
-        HasPriority = hasPriority,
+        HasPriority = read.HasPriority,
         Origin = origin,
-        MayBeStale = mayBeStale,
+        MayBeStale = read.MayBeStale,
+
+        // A transaction checks its reads later, but one that missed this client's own write would always have to run again.
+        AtLeast = read.MayBeStale && call.AllowsFollower ? lastWrites.Of(shard) : read.AtLeast?.Value,
         AllowsFollower = call.AllowsFollower,
     };
 
@@ -152,4 +172,7 @@ public sealed partial class ShardRouter
         WatchReply changes => changes.Rejection,
         _ => throw new UnreachableException(),
     };
+
+    private readonly record struct KeyRead(
+        ReadOnlyMemory<byte> Key, bool HasPriority = false, bool MayBeStale = false, Revision? AtLeast = null);
 }

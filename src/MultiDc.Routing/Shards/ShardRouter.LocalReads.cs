@@ -102,11 +102,13 @@ public sealed partial class ShardRouter
             return span.Tell(await ReadAsync(shard, replicas, key, timeout, cancellationToken).ConfigureAwait(false));
         }
 
+        var request = NewRequest(shard, replicas, timeout, cancellationToken, follower: own, isLimited: false);
+        request.MayWaitAtFollower = true;
         return span.Tell(await ReadFromLeaderAsync<ReadResult>(
-            NewRequest(shard, replicas, timeout, cancellationToken, follower: own, isLimited: false),
+            request,
             call => call.AllowsFollower
                 ? call.Grain.ReadByFollowerAsync(new(key, call.Timeout) { Origin = origin }).WaitAsync(call.Lost)
-                : call.ReadAsync(GetOf(call, key, hasPriority: false, mayBeStale: false)),
+                : call.ReadAsync(GetOf(call, shard, new(key))),
             static rejection => rejection,
             hasSpan: true).ConfigureAwait(false));
     }

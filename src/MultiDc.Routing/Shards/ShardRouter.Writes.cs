@@ -45,6 +45,7 @@ public sealed partial class ShardRouter
             await lateCalls.WaitAsync(reply, cancellationToken).ConfigureAwait(false);
             if (reply is { IsCompletedSuccessfully: true, Result: Applied applied } && TryReportPrompt(first, isWrite: true))
             {
+                lastWrites.Note(shard, applied);
                 sessions.Return(shard, session);
                 first.Admission.Leave(isWrite: true, bytes);
                 return span.Tell(applied);
@@ -81,6 +82,7 @@ public sealed partial class ShardRouter
                 var action = AttemptDecision.Decide(outcome, end.MayHaveHappened);
                 if (action != AttemptAction.ReopenSession || !await request.PrepareToReopenAsync().ConfigureAwait(false))
                 {
+                    lastWrites.Note(write.Shard, outcome);
                     var last = action == AttemptAction.Return ? outcome : request.Explain(outcome);
                     return AttemptDecision.Conclude(last, end.MayHaveHappened);
                 }

@@ -21,10 +21,14 @@ public sealed partial class ShardRouter(
     : IDisposable
 {
     private readonly FirstReplicas leaders = new();
-    private readonly LocalFollowers followers = new(links, time);
+    private readonly LocalFollowers followers = new(links, time, metrics);
     private readonly ConcurrentDictionary<(ShardId Shard, bool HasPriority), ShardAdmission> admissions = new();
     private readonly Batchers batchers = new(options.AttemptTimeout, time, logger, metrics);
     private readonly Batchers priorityBatchers = new(options.AttemptTimeout, time, logger, metrics);
+
+    // Reads that need no confirmation must not wait in one call with reads that do.
+    private readonly Batchers unconfirmedBatchers = new(options.AttemptTimeout, time, logger, metrics);
+    private readonly LastWrites lastWrites = new();
     private readonly LeaderInquiries inquiries = new(time, logger);
     private readonly CancellationTokenSource ended = new();
     private readonly uint origin = RequestOrigin.Of(links.Local);
@@ -58,9 +62,9 @@ public sealed partial class ShardRouter(
     // A request to the leader. Those with priority share neither places nor calls with the others.
     private ShardRequest NewRequest(
         ShardId shard, IReadOnlyList<ReplicaPlace> replicas, TimeSpan timeout, CancellationToken cancellationToken, long writeBytes = 0,
-        bool hasPriority = false, ReplicaPlace? follower = null, bool isLimited = true) =>
+        bool hasPriority = false, ReplicaPlace? follower = null, bool isLimited = true, Batchers? way = null) =>
         new(shard, new LeaderSearch(replicas, links.Local, follower ?? leaders.Get(shard), isUp ??= IsUp), links, leaders,
-            hasPriority ? priorityBatchers : batchers, options, time, jitter, logger, WaitTime.Require(timeout), cancellationToken)
+            hasPriority ? priorityBatchers : way ?? batchers, options, time, jitter, logger, WaitTime.Require(timeout), cancellationToken)
         {
             Admission = isLimited ? AdmissionOf(shard, hasPriority) : null,
             OnSlowLeader = writeBytes > 0 ? openSpares ??= OpenSpares : null,

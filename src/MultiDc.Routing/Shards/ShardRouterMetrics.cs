@@ -6,6 +6,8 @@ namespace MultiDc.Routing.Shards;
 public sealed class ShardRouterMetrics : IDisposable
 {
     private readonly Meter meter;
+    private readonly Counter<long> followerAnswers;
+    private readonly Counter<long> avoidedFollowers;
 
     /// <summary>Registers the instruments.</summary>
     public ShardRouterMetrics(IMeterFactory? meters)
@@ -18,6 +20,12 @@ public sealed class ShardRouterMetrics : IDisposable
         Calls = meter.CreateCounter<long>(
             "multidc.client.calls", "{call}",
             "Calls that sent single-key writes and linearizable reads. One call can carry many requests, for many shards.");
+        followerAnswers = meter.CreateCounter<long>(
+            "multidc.client.follower.answers", "{request}",
+            "Reads that a follower in this datacenter served, and writes that it confirmed before the leader's reply, by operation.");
+        avoidedFollowers = meter.CreateCounter<long>(
+            "multidc.client.follower.avoided", "{event}",
+            "How often this process stopped using a shard's local follower, by reason: refused, silent or failed.");
     }
 
     internal Counter<long> Refused { get; }
@@ -26,4 +34,10 @@ public sealed class ShardRouterMetrics : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => meter.Dispose();
+
+    internal void CountFollowerAnswer(bool isWrite) => followerAnswers.Add(1, Tag("operation", isWrite ? "write" : "read"));
+
+    internal void CountAvoidedFollower(FollowerFault fault) => avoidedFollowers.Add(1, Tag("reason", $"{fault}".ToLowerInvariant()));
+
+    private static KeyValuePair<string, object?> Tag(string name, string value) => new(name, value);
 }

@@ -24,6 +24,7 @@ internal sealed class ClientRequests(
     // parts are small.
     private const int ReadsOfPart = 32;
 
+    private static readonly ReadRejected Reopened = new(RejectionReason.NotReady, "the replica was opened again, with an older state");
     private static readonly TimeSpan ShortestHold = TimeSpan.FromMilliseconds(800);
     private static readonly TimeSpan SizeRetryAfter = TimeSpan.FromMilliseconds(20);
     private static readonly ReadRejected Late = new(RejectionReason.Overloaded, "it waited longer here than its caller did");
@@ -200,7 +201,8 @@ internal sealed class ClientRequests(
             static rejected => new ScanReply([], false, rejected),
             (held, page, left) => held.WaitIfPageIsHeldAsync(page, request, left),
             request.Timeout,
-            request.HasPriority);
+            request.HasPriority,
+            request.AllowsFollower);
         if (first.Rejection is null && CountsRequests)
         {
             CountOrigin(request.Origin, 1, request.HasPriority);
@@ -243,40 +245,62 @@ internal sealed class ClientRequests(
     private Task<ReadResult[]> ReadPartAsync(Grains.ReadRequest[] reads, bool mayWait)
     {
         var misplaced = Array.ConvertAll(reads, read => DescribeOtherShard(read.Key.Span));
-        var isUnconfirmed = Array.TrueForAll(reads, static read => read.MayBeStale) && Pump is { MayReadUnconfirmed: true };
+        var reached = FindReachedMinimum(reads);
+        var isUnconfirmed = reached is not null
+            || (Array.TrueForAll(reads, static read => read.MayBeStale) && Pump is { MayReadUnconfirmed: true });
         var staleness = isUnconfirmed ? (TimeSpan?)null : TimeSpan.Zero;
+        var level = reached is null ? ReadLevelKind.Linearizable : ReadLevelKind.Session;
         return ReadAsync<ReadResult[]>(
             async (held, state) =>
             {
+                if (state.Applied.Value < reached)
+                {
+                    return [.. Enumerable.Repeat(Reopened, reads.Length)];
+                }
+
                 var (results, bytes, count) = (new ReadResult[reads.Length], 0L, 0);
                 for (; count < reads.Length && bytes < MaxReplyBytesOfPart; count++)
                 {
                     results[count] = misplaced[count]
-                        ?? await held.GetAsync(state, reads[count].Key, staleness, address.Datacenter, ReadLevelKind.Linearizable);
+                        ?? await held.GetAsync(state, reads[count].Key, staleness, address.Datacenter, level);
                     bytes += BytesOf(results[count]);
                 }
 
                 return count == results.Length ? results : results[..count];
             },
             rejected => [.. Enumerable.Repeat(rejected, reads.Length)],
-            mayWait ? (held, results, left) => WaitIfHeldAsync(held, reads, results, staleness, left) : null,
+            mayWait ? (held, results, left) => WaitIfHeldAsync(held, reads, results, staleness, level, left) : null,
             reads.Max(static read => read.Timeout),
             Array.TrueForAll(reads, static read => read.HasPriority),
+            Array.Exists(reads, static read => read.AllowsFollower),
             reads,
             isUnconfirmed);
+    }
+
+    // Null unless all reads accept the replica's own state. A client that has not asked for a follower would take it for the leader.
+    private ulong? FindReachedMinimum(Grains.ReadRequest[] reads)
+    {
+        if (!Array.TrueForAll(reads, static read => read.AtLeast is not null) || Pump?.Status is not { } status
+            || (status.Role != RaftRole.Leader && !Array.TrueForAll(reads, static read => read.AllowsFollower)))
+        {
+            return null;
+        }
+
+        var minimum = reads.Max(static read => read.AtLeast);
+        return minimum <= status.Applied.Value ? minimum : null;
     }
 
     private static long BytesOf(ReadResult result) =>
         (result as ReadServed)?.Entry is { } entry ? entry.Key.Length + entry.Value.Length : 0;
 
     private async ValueTask<ReadResult[]> WaitIfHeldAsync(
-        HeldReads held, Grains.ReadRequest[] reads, ReadResult[] results, TimeSpan? staleness, TimeSpan left)
+        HeldReads held, Grains.ReadRequest[] reads, ReadResult[] results, TimeSpan? staleness, ReadLevelKind level, TimeSpan left)
     {
         var (limit, bytes, count) = (new TimeLimit(time, left), 0L, 0);
         for (; count < results.Length && bytes < MaxReplyBytesOfPart; count++)
         {
             results[count] = await held.WaitIfHeldAsync(
-                results[count], reads[count].Key, staleness, address.Datacenter, ReadLevelKind.Linearizable, limit.Left);
+                results[count], reads[count].Key, staleness, address.Datacenter, level, limit.Left);
             bytes += BytesOf(results[count]);
         }
 
@@ -338,8 +362,8 @@ internal sealed class ClientRequests(
     // "wait" completes a reply that has met a transaction, and returns any other as it is.
     private async Task<TReply> ReadAsync<TReply>(
         Func<HeldReads, IReplicaState, ValueTask<TReply>> read, Func<ReadRejected, TReply> refuse,
-        Func<HeldReads, TReply, TimeSpan, ValueTask<TReply>>? wait, TimeSpan timeout, bool hasPriority, Grains.ReadRequest[]? gets = null,
-        bool isUnconfirmed = false)
+        Func<HeldReads, TReply, TimeSpan, ValueTask<TReply>>? wait, TimeSpan timeout, bool hasPriority, bool asksFollower,
+        Grains.ReadRequest[]? gets = null, bool isUnconfirmed = false)
     {
         var (startedAt, isRefused) = (time.GetTimestamp(), false);
         var left = await WaitForLeaderAsync(timeout, isWrite: false);
@@ -355,7 +379,7 @@ internal sealed class ClientRequests(
             return Fail(ReadRejected.By(RejectionReason.NotLeader, "this follower's silo is degraded", target.Status.Leader?.Seat()));
         }
 
-        var allowsFollower = gets is not null && Array.Exists(gets, static get => get.AllowsFollower) && MayAskLeader;
+        var allowsFollower = asksFollower && MayAskLeader;
         try
         {
             if (gets is not null && target.ReadsFromDisk && (allowsFollower || target.Status.Role == RaftRole.Leader))

@@ -16,7 +16,7 @@ internal sealed class FaultyRaftTransport(IRaftTransport inner, RaftFaults fault
             faults.Watch(sender.Address, message);
         }
 
-        var kept = messages.Where(message => !faults.LosesCandidacy(sender.Address, message) && !Loses(sender, message.To)).ToArray();
+        var kept = messages.Where(message => !faults.LosesKindOf(sender.Address, message) && !Loses(sender, message.To)).ToArray();
         if (kept.Length > 0)
         {
             inner.Send(sender, kept);

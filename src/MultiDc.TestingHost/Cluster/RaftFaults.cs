@@ -11,6 +11,7 @@ internal sealed class RaftFaults
     private readonly ConcurrentDictionary<ReplicaAddress, byte> unelectable = new();
     private readonly ConcurrentDictionary<ReplicaAddress, bool> unaware = new();
     private readonly ConcurrentDictionary<ShardId, byte> offering = new();
+    private readonly ConcurrentDictionary<ShardId, byte> unacknowledged = new();
     private long dropped;
 
     /// <summary>How many messages were lost so far.</summary>
@@ -50,6 +51,12 @@ internal sealed class RaftFaults
     /// </summary>
     public void HideRemovalFrom(ReplicaAddress leader) => unaware[leader] = false;
 
+    /// <summary>Keeps a shard's leader from hearing of new commits, although its followers still answer heartbeats.</summary>
+    public void LoseAcknowledgements(ShardId shard) => unacknowledged[shard] = 0;
+
+    /// <summary>Ends <see cref="LoseAcknowledgements"/>.</summary>
+    public void DeliverAcknowledgements(ShardId shard) => unacknowledged.TryRemove(shard, out _);
+
     /// <summary>Lets everything through again.</summary>
     public void Heal()
     {
@@ -57,6 +64,7 @@ internal sealed class RaftFaults
         replicas.Clear();
         unelectable.Clear();
         unaware.Clear();
+        unacknowledged.Clear();
     }
 
     internal void Watch(ReplicaAddress from, RaftMessage message)
@@ -74,8 +82,12 @@ internal sealed class RaftFaults
         }
     }
 
-    internal bool LosesCandidacy(ReplicaAddress from, RaftMessage message) =>
-        message is PreVoteRequest or VoteRequest && unelectable.ContainsKey(from);
+    internal bool LosesKindOf(ReplicaAddress from, RaftMessage message) => message switch
+    {
+        PreVoteRequest or VoteRequest => unelectable.ContainsKey(from),
+        AppendAccepted => unacknowledged.ContainsKey(from.Shard),
+        _ => false,
+    };
 
     internal bool Loses(ReplicaAddress from, ReplicaPlace to)
     {

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using MultiDc.Grains;
 using MultiDc.Routing.Shards;
+using MultiDc.Testing.Tools;
 using static MultiDc.Client.Tests.FakeDatacenters;
 
 namespace MultiDc.Client.Tests.Shards;
@@ -9,13 +10,22 @@ namespace MultiDc.Client.Tests.Shards;
 /// <summary>A router in datacenter A that has an open session, and knows that C leads.</summary>
 internal sealed class KnownLeader : IDisposable
 {
-    private static readonly ShardId Shard = new("default", 0);
+    public static readonly ShardId Shard = new("default", 0);
+
     private static readonly byte[] Key = [1];
 
-    private readonly ShardRouter router;
+    private readonly ShardRouterMetrics metrics;
 
-    private KnownLeader() => router = new(
-        World, new() { MinConcurrentRequestsPerShard = 256 }, Time, static () => 0.5, NullLogger<ShardRouter>.Instance);
+    private KnownLeader()
+    {
+        metrics = new(Meters);
+        Router = new(
+            World, new() { MinConcurrentRequestsPerShard = 256 }, Time, static () => 0.5, NullLogger<ShardRouter>.Instance, metrics);
+    }
+
+    public ShardRouter Router { get; }
+
+    public TestMeterFactory Meters { get; } = new();
 
     public FakeDatacenters World { get; } = new();
 
@@ -35,12 +45,17 @@ internal sealed class KnownLeader : IDisposable
     }
 
     public Task<ReadResult> GetAsync(bool hasPriority = false, CancellationToken cancellationToken = default) =>
-        router.ReadAsync(Shard, World.Places, Key, Timeout, hasPriority, cancellationToken);
+        Router.ReadAsync(Shard, World.Places, Key, Timeout, hasPriority, cancellationToken);
 
-    public Task<WriteResult> PutAsync(bool hasFollowerCommits = false) => router.WriteAsync(
+    public Task<WriteResult> PutAsync(bool hasFollowerCommits = false) => Router.WriteAsync(
         Shard, World.Places, new PutOperation(Key, Key), Timeout, hasPriority: false, CancellationToken.None, hasFollowerCommits);
 
-    public void Dispose() => router.Dispose();
+    public void Dispose()
+    {
+        Router.Dispose();
+        metrics.Dispose();
+        Meters.Dispose();
+    }
 
     internal sealed class CountingTime : FakeTimeProvider
     {

@@ -1,4 +1,5 @@
 using MultiDc.Grains;
+using MultiDc.Testing.Tools;
 using static MultiDc.Client.Tests.FakeDatacenters;
 
 namespace MultiDc.Client.Tests.Shards;
@@ -44,6 +45,96 @@ public sealed class LocalFollowerTests
     }
 
     [Fact]
+    public async Task An_unconfirmed_read_asks_the_follower_for_this_clients_last_write()
+    {
+        using var known = await KnownLeader.CreateAsync(65);
+        var minimums = new List<ulong?>();
+        known.World.Write = static (_, _) => Task.FromResult<WriteResult>(new Applied(new(7)));
+        known.World.Read = (_, get) =>
+        {
+            minimums.Add(get.AtLeast);
+            return Task.FromResult<ReadResult>(new ReadServed(null));
+        };
+        await known.PutAsync();
+
+        await known.Router.ReadManyAsync(KnownLeader.Shard, known.World.Places, [new byte[1]], mayBeStale: true, known.Timeout, default);
+        await known.GetAsync();
+
+        Assert.Equal([7, null], minimums);
+    }
+
+    [Fact]
+    public async Task A_scan_goes_to_the_follower_and_an_old_silo_that_refuses_it_still_serves_gets()
+    {
+        using var known = await KnownLeader.CreateAsync(65);
+        var asked = new List<(DatacenterId, bool)>();
+        known.World.Scan = (_, at, page) =>
+        {
+            asked.Add((at, page.AllowsFollower));
+            return Task.FromResult(new ScanReply([], false, at == C ? null : new(RejectionReason.NotLeader, "", C)));
+        };
+
+        var request = new ScanRequest(default, null, 1, default) { AllowsFollower = true };
+        for (var page = 0; page < 2; page++)
+        {
+            Assert.Null((await known.Router.ScanAsync(KnownLeader.Shard, known.World.Places, request, known.Timeout)).Rejection);
+        }
+
+        await known.GetAsync();
+
+        Assert.Equal([(A, true), (C, false), (C, false)], asked);
+        Assert.Equal([A], known.World.Reads);
+    }
+
+    [Theory]
+    [InlineData("get")]
+    [InlineData("many")]
+    [InlineData("by follower")]
+    public async Task Waiting_for_a_held_key_does_not_change_the_route_of_other_keys(string kind)
+    {
+        using var known = await KnownLeader.CreateAsync(65);
+        byte[] held = known.World.HeldKey = [2];
+        known.World.ReadByFollower = static (_, _) => Never<ReadResult>();
+        var (router, places) = (known.Router, known.World.Places);
+        var waiting = kind switch
+        {
+            "get" => router.ReadAsync(KnownLeader.Shard, places, held, known.Timeout),
+            "many" => (Task)router.ReadManyAsync(KnownLeader.Shard, places, [held], mayBeStale: false, known.Timeout, default),
+            _ => router.ReadByFollowerAsync(KnownLeader.Shard, places, held, known.Timeout),
+        };
+        await AdvanceUntilAsync(known, () => HasRead(known, C));
+
+        Assert.IsType<ReadServed>(await known.GetAsync().WaitAsync(Patience));
+
+        Assert.Equal(A, known.World.Reads[^1]);
+        Assert.False(waiting.IsCompleted);
+    }
+
+    [Theory]
+    [InlineData(5_000, true)]
+    [InlineData(20, false)]
+    public async Task A_silent_follower_is_avoided_unless_the_caller_gave_it_too_little_time(int timeout, bool isAvoided)
+    {
+        using var known = await KnownLeader.CreateAsync(65);
+        using var readings = new MeterReadings(known.Meters);
+        known.World.RoundTrips[C] = TimeSpan.FromMilliseconds(135);
+        var answer = known.World.Read;
+        known.World.Read = (at, get) => at == A ? Never<ReadResult>() : answer(at, get);
+        known.Timeout = TimeSpan.FromMilliseconds(timeout);
+        var silent = known.GetAsync();
+        await AdvanceUntilAsync(known, () => silent.IsCompleted);
+        known.World.Read = answer;
+        known.Timeout = TimeSpan.FromSeconds(5);
+
+        var next = known.GetAsync();
+        await AdvanceUntilAsync(known, () => next.IsCompleted);
+
+        Assert.Equal(isAvoided ? C : A, known.World.Reads[^1]);
+        Assert.Equal(isAvoided ? 0 : 1, readings.SumOf("multidc.client.follower.answers"));
+        Assert.Equal(isAvoided ? ["silent"] : [], readings.Of("multidc.client.follower.avoided").Select(static one => one.Tags[0].Value));
+    }
+
+    [Fact]
     public async Task The_followers_outcome_ends_a_write_before_the_leader_replies()
     {
         using var known = await KnownLeader.CreateAsync(65);
@@ -74,5 +165,24 @@ public sealed class LocalFollowerTests
 
         Assert.Equal(new Applied(new(7)), await put.WaitAsync(Patience));
         Assert.Equal(2, known.World.Writes.Count);
+    }
+
+    private static bool HasRead(KnownLeader known, DatacenterId datacenter)
+    {
+        lock (known.World.Reads)
+        {
+            return known.World.Reads.Contains(datacenter);
+        }
+    }
+
+    private static async Task AdvanceUntilAsync(KnownLeader known, Func<bool> isSo)
+    {
+        for (var step = 0; step < 1_000 && !isSo(); step++)
+        {
+            known.Time.Advance(TimeSpan.FromMilliseconds(10));
+            await Task.Delay(1);
+        }
+
+        Assert.True(isSo());
     }
 }

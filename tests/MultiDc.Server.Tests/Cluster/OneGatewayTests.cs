@@ -69,6 +69,52 @@ public sealed class OneGatewayTests(SharedCluster shared) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Every_kind_of_read_sees_a_write_that_only_its_follower_knows_to_be_committed()
+    {
+        var shard = new ShardId("unaware-leader", 0);
+        await Cluster.CreateKeyspaceAsync(new KeyspaceDescriptor(shard.Keyspace, 1, [new("dc1"), new("dc2"), new("dc3")])
+        {
+            PreferredLeaders = [new("dc2")],
+            HasFollowerCommits = true,
+            HasTransactions = true,
+        });
+        var observers = new FreshObservers(Cluster, shard.Keyspace);
+        await Leaders.GatheredCluster.UntilAsync(
+            () => Client.PutAsync(shard.Keyspace, "warm", "up"), result => result is Applied && Cluster.Raft.HasSeenOffer(shard));
+
+        // A busy follower may decline to confirm, so the test tries until one round has the intended order.
+        var stale = await Leaders.GatheredCluster.UntilAsync(ObserveAsync, static stale => stale is not null);
+
+        Assert.Empty(stale!);
+
+        async Task<string[]?> ObserveAsync()
+        {
+            var key = $"{Guid.NewGuid()}";
+            var lease = Assert.IsType<Applied>(await Client.GrantLeaseAsync(shard.Keyspace, key, TimeSpan.FromHours(1))).LeaseOf();
+            var put = new PutOperation(System.Text.Encoding.UTF8.GetBytes(key), "old"u8.ToArray()) { Lease = lease };
+            Assert.IsType<Applied>(await Client.WriteAsync(shard.Keyspace, put));
+            Task<string[]>? observing = null;
+            Cluster.Raft.LoseAcknowledgements(shard);
+            try
+            {
+                if (await Client.RevokeLeaseAsync(shard.Keyspace, key, lease, TimeSpan.FromSeconds(2)) is Applied revoked)
+                {
+                    observing = observers.FindStaleAsync(key, lease, revoked.Revision);
+
+                    // Correct reads wait for the leader to catch up. This is the time that wrong ones get to answer.
+                    await Task.WhenAny(observing, Task.Delay(TimeSpan.FromMilliseconds(500)));
+                }
+            }
+            finally
+            {
+                Cluster.Raft.DeliverAcknowledgements(shard);
+            }
+
+            return observing is null ? null : await observing;
+        }
+    }
+
+    [Fact]
     public async Task A_keyspace_that_it_creates_is_in_all_datacenters()
     {
         Assert.IsType<Applied>(await Cluster.SettledAsync(() => Client.CreateKeyspaceAsync("by-one-gateway", 1)));

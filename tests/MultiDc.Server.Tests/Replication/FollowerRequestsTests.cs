@@ -89,6 +89,49 @@ public sealed class FollowerRequestsTests : IDisposable
             group.Settled(PumpGroup.Propose(group.Leader, new WriteCommand(session, new(sequence), operation)));
     }
 
+    [Fact]
+    public void A_follower_answers_alone_only_if_it_has_applied_the_minimum_revision()
+    {
+        DrivenTime.Begin();
+        var session = group.OpenSession(group.ElectLeader());
+        var follower = group.Followers[0];
+        using var activation = LeaderChangeTests.Activate(group, follower);
+        var written = group.Settled(PumpGroup.Propose(group.Leader, new WriteCommand(session, new(1), Fill)));
+        var revision = Assert.IsType<Applied>(written.Result).Revision.Value;
+        Assert.True(follower.Pump!.Status.Applied.Value < revision);
+        group.Network.Rule = static _ => Fate.Hold;
+
+        Assert.Null(Assert.IsType<ReadServed>(group.Settled(ReadAsync(0))).Entry);
+        var fresh = ReadAsync(revision);
+        group.Run();
+        Assert.False(fresh.IsCompleted);
+
+        group.Network.Rule = static _ => Fate.Deliver;
+        group.Network.Release();
+        Assert.NotNull(Assert.IsType<ReadServed>(group.Settled(fresh)).Entry);
+        group.Network.Rule = static _ => Fate.Hold;
+        Assert.NotNull(Assert.IsType<ReadServed>(group.Settled(ReadAsync(revision))).Entry);
+
+        Task<ReadResult> ReadAsync(ulong atLeast) =>
+            RequestsAt(activation).ReadAsync(new Grains.ReadRequest(Fill.Key, Limit) { AllowsFollower = true, AtLeast = atLeast });
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_follower_serves_a_scan_with_the_newest_write_if_the_client_allows_it(bool allowsFollower)
+    {
+        DrivenTime.Begin();
+        var session = group.OpenSession(group.ElectLeader());
+        using var activation = LeaderChangeTests.Activate(group, group.Followers[0]);
+        group.Settled(PumpGroup.Propose(group.Leader, new WriteCommand(session, new(1), Fill)));
+
+        var page = group.Settled(RequestsAt(activation).ScanAsync(new(default, null, 10, Limit) { AllowsFollower = allowsFollower }));
+
+        Assert.Equal(allowsFollower ? null : RejectionReason.NotLeader, page.Rejection?.Reason);
+        Assert.Equal(allowsFollower ? 1 : 0, page.Entries.Count);
+    }
+
     private void RestartWithQuota()
     {
         foreach (var replica in group.Replicas)

@@ -10,7 +10,9 @@ internal static class SplitRun
     private static readonly TimeSpan LongestFaults = TimeSpan.FromSeconds(25);
 
     public static TransactionRunResult Go(ulong seed, TextWriter? log = null) =>
-        TransactionRun.Go("splits", seed, log, () => new SplitWorld(new(seed), log, splitsAgain: seed % 7 == 0), Go);
+        TransactionRun.Go(
+            "splits", seed, log,
+            () => new SplitWorld(new(seed), log, splitsAgain: seed % 7 == 0) { UsesFollowers = ShardWorld.HasFollowers(seed) }, Go);
 
     private static void Go(SplitWorld world)
     {

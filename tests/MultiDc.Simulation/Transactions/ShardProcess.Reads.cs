@@ -16,10 +16,10 @@ internal sealed partial class ShardProcess
     public async Task<ReadResult> GetAsync(ReadOnlyMemory<byte> key, TimeSpan timeout, bool mayBeStale = false)
     {
         var limit = new TimeLimit(Replica.Clock, timeout);
-        var staleness = mayBeStale && Pump.MayReadUnconfirmed ? (TimeSpan?)null : TimeSpan.Zero;
+        var staleness = mayBeStale && (Pump.MayReadUnconfirmed || world.UsesFollowers) ? (TimeSpan?)null : TimeSpan.Zero;
         var result = await (staleness is null
             ? Pump.ReadOwnStateAsync(ReadAsync, static no => no, mayBeRewound: true)
-            : Pump.ReadAsync(ReadAsync, static no => no, timeout));
+            : Pump.ReadAsync(ReadAsync, static no => no, timeout, allowsFollower: world.UsesFollowers));
         return await Held.WaitIfHeldAsync(result, key, staleness, Replica.Datacenter, ReadLevelKind.Linearizable, limit.Left);
 
         ValueTask<ReadResult> ReadAsync(Storage.IReplicaState state) =>
@@ -29,7 +29,7 @@ internal sealed partial class ShardProcess
     public async Task<ReadResult> GetByFollowerAsync(ReadOnlyMemory<byte> key, TimeSpan timeout)
     {
         var limit = new TimeLimit(Replica.Clock, timeout);
-        return IsLeader ? await GetAsync(key, timeout)
+        return IsLeader || world.UsesFollowers ? await GetAsync(key, timeout)
             : await freshness!.CatchUpAsync() ? (await ReadOwnAsync(key, default, ReadLevelKind.Linearizable, limit))!
             : TooStale;
     }
@@ -68,7 +68,8 @@ internal sealed partial class ShardProcess
         var limit = new TimeLimit(Replica.Clock, request.Timeout);
         Held.PauseOrResume(request.Cut);
         var page = await Pump.ReadAsync(
-            state => Held.ScanAsync(state, request), static no => new ScanReply([], false, no), request.Timeout);
+            state => Held.ScanAsync(state, request), static no => new ScanReply([], false, no), request.Timeout,
+            allowsFollower: world.UsesFollowers && request.Cut == default);
         return await Held.WaitIfPageIsHeldAsync(page, request, limit.Left);
     }
 

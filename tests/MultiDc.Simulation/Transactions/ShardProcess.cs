@@ -49,6 +49,17 @@ internal sealed partial class ShardProcess : IOccurrence, ITickSource, IRaftTran
     public Task<WriteResult> WriteAsync(WriteCommand write, bool isAlone, TimeSpan timeout) => transactions!.WriteAsync(
         write with { ClockMilliseconds = KeyExpiry.IsUsedBy(write.Operation.Content) ? 0 : null }, isAlone, timeout);
 
+    /// <summary>Writes, and lets the follower in the client's datacenter commit the entry.</summary>
+    public Task<WriteResult> WriteAndOfferAsync(WriteCommand write, DatacenterId awaitedIn, TimeSpan timeout)
+    {
+        var result = WriteAsync(write, isAlone: false, timeout);
+        Pump.OfferCommitTo(awaitedIn);
+        return result;
+    }
+
+    public async Task<WriteResult> AwaitOutcomeAsync(WriteCommand write, TimeSpan timeout) =>
+        (await Pump.AwaitedWrites.WaitAsync([new(write.Session, write.Sequence, AwaitOutcomeOperation.Instance, timeout)]))[0];
+
     public void Pause() => scheduler.Pause();
 
     public void Resume() => scheduler.Resume();
@@ -80,7 +91,15 @@ internal sealed partial class ShardProcess : IOccurrence, ITickSource, IRaftTran
         foreach (var message in messages)
         {
             var to = PeerWith(message.To);
-            world.Network.Send(Replica.Endpoint, to.Endpoint, new RaftParcel(to, message));
+            var parcel = new RaftParcel(to, message);
+            if (message is AppendAccepted && world.AcknowledgementDelay > TimeSpan.Zero)
+            {
+                world.Events.After(world.AcknowledgementDelay, () => world.Network.Send(Replica.Endpoint, to.Endpoint, parcel));
+            }
+            else
+            {
+                world.Network.Send(Replica.Endpoint, to.Endpoint, parcel);
+            }
         }
     }
 

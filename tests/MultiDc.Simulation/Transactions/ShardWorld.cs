@@ -29,6 +29,20 @@ internal abstract class ShardWorld : IDisposable
 
     public TransactionRunPlan Plan { get; }
 
+    /// <summary>If true, clients also wait for their writes at the local follower, which serves their gets.</summary>
+    public bool UsesFollowers
+    {
+        get;
+        init
+        {
+            field = value;
+            AcknowledgementDelay = TimeSpan.FromMilliseconds(value ? Random.PickOf(0, 40, 150) : 0);
+        }
+    }
+
+    /// <summary>On an even network, a leader hears of a commit before a read could miss it, which would hide mistakes.</summary>
+    public TimeSpan AcknowledgementDelay { get; private init; }
+
     public RunRandom Random { get; }
 
     public EventQueue Events { get; } = new();
@@ -58,6 +72,9 @@ internal abstract class ShardWorld : IDisposable
     public TransactionFaults Faults { get; }
 
     public List<ListTransaction> History { get; } = [];
+
+    /// <summary>The seeds up to 100,000 keep the runs that the table of known bugs refers to.</summary>
+    public static bool HasFollowers(ulong seed) => seed > 100_000 && seed % 2 == 1;
 
     /// <summary>The world counts the shards of all groups in one row.</summary>
     public abstract (KeyspaceDescriptor Group, int Number) Locate(int shard);

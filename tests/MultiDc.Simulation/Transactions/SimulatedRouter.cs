@@ -21,6 +21,8 @@ internal sealed class SimulatedRouter(ShardWorld world, int endpoint) : ITransac
 
     private TimeSpan Now => world.Events.Now;
 
+    private int OwnDatacenter => endpoint % Datacenters;
+
     public Task<WriteResult> WriteAsync(int shard, TransactionStep step, TimeSpan timeout)
     {
         var own = endpoint / Datacenters;
@@ -61,7 +63,9 @@ internal sealed class SimulatedRouter(ShardWorld world, int endpoint) : ITransac
         while (true)
         {
             var mayWait = isAlone;
-            var sending = SendAsync(shard, leaders[shard], command, (to, left) => to.WriteAsync(command, mayWait, left), end);
+            var sending = world.UsesFollowers && !isAlone && operation is not TransactionStep && leaders[shard] != OwnDatacenter
+                ? WriteAndAskFollowerAsync(shard, command, end)
+                : SendAsync(shard, leaders[shard], command, (to, left) => to.WriteAsync(command, mayWait, left), end);
             sent(command);
             if (dies)
             {
@@ -126,6 +130,21 @@ internal sealed class SimulatedRouter(ShardWorld world, int endpoint) : ITransac
         return reply;
 
         Task<T?> Send() => world.CallAsync(endpoint, world.ReplicaAt(shard, datacenter), what, to => serve(to, 0.9 * timeout), timeout);
+    }
+
+    private async Task<WriteResult?> WriteAndAskFollowerAsync(int shard, WriteCommand command, TimeSpan end)
+    {
+        var own = ShardWorld.Places[OwnDatacenter];
+        var fromLeader = SendAsync(shard, leaders[shard], command, (to, left) => to.WriteAndOfferAsync(command, own, left), end);
+        var fromFollower = SendAsync(shard, OwnDatacenter, "an outcome", (to, left) => to.AwaitOutcomeAsync(command, left / 2), end);
+        if (await Task.WhenAny(fromLeader, fromFollower) == fromFollower
+            && await fromFollower is { } outcome && AttemptDecision.IsRecorded(outcome))
+        {
+            world.Counts.Hit("ConfirmedByFollower");
+            return outcome;
+        }
+
+        return await fromLeader;
     }
 
     // False if the time is up.

@@ -29,7 +29,7 @@ internal static class TransactionRun
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     public static TransactionRunResult Go(ulong seed, TextWriter? log = null) =>
-        Go("transactions", seed, log, () => new TransactionWorld(new(seed), log), Go);
+        Go("transactions", seed, log, () => new TransactionWorld(new(seed), log) { UsesFollowers = ShardWorld.HasFollowers(seed) }, Go);
 
     public static TransactionRunResult Go<T>(string name, ulong seed, TextWriter? log, Func<T> create, Action<T> go)
         where T : ShardWorld
