@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using MultiDc.Client;
+using MultiDc.OrleansProviders.Queueing;
 using MultiDc.OrleansProviders.Shared;
 using Orleans.Configuration;
 
@@ -13,7 +14,7 @@ internal sealed partial class ClusterStore(
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
 
-    private readonly ProviderConnection connection = new(services, options.Value) { HasPriority = true };
+    private readonly ProviderConnection connection = new(services, options.Value) { Queue = QueueKind.Priority };
 
     public string ClusterId => cluster.Value.ClusterId;
 

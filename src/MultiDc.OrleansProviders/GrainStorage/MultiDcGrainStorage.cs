@@ -163,7 +163,9 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
 
     private async Task<StoredState?> ReadOrCopyAsync<T>(string key, string stateName, GrainId grainId, CancellationToken cancellationToken)
     {
-        var stored = await store.ReadAsync(key, cancellationToken);
+        // A copy from another provider is written without the fence.
+        var level = IsCopying ? ReadLevel.Linearizable : fence.LevelOfRead(ActivationOf(grainId));
+        var stored = await store.ReadAsync(key, level, cancellationToken);
         return IsCopying && IsBlank<T>(stored)
             && await Copier.CopyAsync<T>(stateName, grainId, cancellationToken) != CopyOutcome.NotInSource
             ? await store.ReadAsync(key, cancellationToken)

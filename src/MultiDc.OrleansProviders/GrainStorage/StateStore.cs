@@ -31,12 +31,17 @@ internal sealed class StateStore(ProviderConnection connection, StateUploads upl
     private MultiDcKeyspace Keyspace => connection.Keyspace;
 
     /// <summary>Null if the state is absent.</summary>
-    public async Task<StoredState?> ReadAsync(string key, CancellationToken cancellationToken)
+    public Task<StoredState?> ReadAsync(string key, CancellationToken cancellationToken) =>
+        ReadAsync(key, ReadLevel.Linearizable, cancellationToken);
+
+    /// <summary>Null if the state is absent. If a large state changes during the read, further attempts are linearizable.</summary>
+    public async Task<StoredState?> ReadAsync(string key, ReadLevel level, CancellationToken cancellationToken)
     {
         Revision? incomplete = null;
         for (var attempt = 0; attempt < MaxReadAttempts; attempt++)
         {
-            if (await Keyspace.GetEntryAsync(key, cancellationToken).ConfigureAwait(false) is not { } entry)
+            var keyspace = attempt == 0 && level.IsLocal ? Keyspace.WithReadLevel(level) : Keyspace;
+            if (await keyspace.GetEntryAsync(key, cancellationToken).ConfigureAwait(false) is not { } entry)
             {
                 return null;
             }
@@ -53,7 +58,7 @@ internal sealed class StateStore(ProviderConnection connection, StateUploads upl
                     + "changed. If a restore is running, wait for its end. Otherwise restore the state from a backup.");
             }
 
-            if (await ReadPartsAsync(key, large, cancellationToken).ConfigureAwait(false) is { } content)
+            if (await ReadPartsAsync(keyspace, key, large, cancellationToken).ConfigureAwait(false) is { } content)
             {
                 return new(new(entry.ModifyRevision.Value, large.Id), entry.Value, content);
             }
@@ -96,12 +101,13 @@ internal sealed class StateStore(ProviderConnection connection, StateUploads upl
         RejectionReason.Overloaded,
         $"The state '{key}' was not read, because another activation changed it during each of {MaxReadAttempts} attempts.");
 
-    private async Task<byte[]?> ReadPartsAsync(string key, LargeState large, CancellationToken cancellationToken)
+    private static async Task<byte[]?> ReadPartsAsync(
+        MultiDcKeyspace keyspace, string key, LargeState large, CancellationToken cancellationToken)
     {
         var content = new byte[large.Bytes];
         foreach (var parts in large.Parts(key).Chunk(PartsAtOnce))
         {
-            var entries = await Task.WhenAll(parts.Select(part => Keyspace.GetEntryAsync(part.Key, cancellationToken)))
+            var entries = await Task.WhenAll(parts.Select(part => keyspace.GetEntryAsync(part.Key, cancellationToken)))
                 .ConfigureAwait(false);
             foreach (var (part, entry) in parts.Zip(entries))
             {

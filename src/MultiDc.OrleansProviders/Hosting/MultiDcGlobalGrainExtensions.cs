@@ -8,6 +8,7 @@ using MultiDc.OrleansProviders.GlobalGrains.Records;
 using MultiDc.OrleansProviders.GlobalGrains.Relay;
 using MultiDc.OrleansProviders.Hosting;
 using MultiDc.OrleansProviders.OrleansInternals;
+using MultiDc.OrleansProviders.Queueing;
 using MultiDc.OrleansProviders.Reminders;
 using MultiDc.OrleansProviders.Shared;
 using Orleans.Configuration;
@@ -76,7 +77,8 @@ public static class MultiDcGlobalGrainExtensions
             .AddSingleton(static provider => provider.OptionsOf<OwnershipOptions>(Options.DefaultName))
             .AddSingleton(static provider =>
             {
-                var connection = new ProviderConnection(provider, provider.GetRequiredService<OwnershipOptions>()) { HasPriority = true };
+                var ownership = provider.GetRequiredService<OwnershipOptions>();
+                var connection = new ProviderConnection(provider, ownership) { Queue = QueueKind.Priority };
                 var time = provider.GetRequiredService<IOptions<MultiDcGlobalGrainOptions>>().Value.Time;
                 return new ApplicationRecords(connection.Keyspace, connection.Keys) { Time = time, Datacenter = connection.Datacenter };
             })

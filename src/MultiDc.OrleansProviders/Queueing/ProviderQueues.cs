@@ -19,14 +19,14 @@ internal sealed class ProviderQueues(IServiceProvider services, IOptions<SiloMes
     private static readonly TimeSpan LeastPatience = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan MostPatience = TimeSpan.FromDays(1);
 
-    private readonly ConcurrentDictionary<(IMultiDcClient Client, string Keyspace, bool HasPriority), CallQueue> queues = new();
+    private readonly ConcurrentDictionary<(IMultiDcClient Client, string Keyspace, QueueKind Kind), CallQueue> queues = new();
 
-    /// <summary>A keyspace whose calls wait in its queue. Calls with priority have another queue, and use the client's reserve.</summary>
-    public MultiDcKeyspace Open(IMultiDcClient client, string keyspace, CallKind reads, bool hasPriority)
+    /// <summary>A keyspace whose calls wait in one of its queues.</summary>
+    public MultiDcKeyspace Open(IMultiDcClient client, string keyspace, CallKind reads, QueueKind kind)
     {
         var patience = TimeSpan.FromTicks(Math.Clamp(messaging.Value.ResponseTimeout.Ticks, LeastPatience.Ticks, MostPatience.Ticks));
         var time = services.GetService<TimeProvider>() ?? TimeProvider.System;
-        var queue = queues.GetOrAdd((client, keyspace, hasPriority), _ => new(Places, MaxWaitingCalls, patience, time, metrics));
-        return new QueuedClient(hasPriority ? client.WithPriority() : client, queue, reads).Keyspace(keyspace);
+        var queue = queues.GetOrAdd((client, keyspace, kind), _ => new(Places, MaxWaitingCalls, patience, time, metrics));
+        return new QueuedClient(kind == QueueKind.Priority ? client.WithPriority() : client, queue, reads).Keyspace(keyspace);
     }
 }

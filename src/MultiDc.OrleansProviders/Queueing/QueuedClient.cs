@@ -5,7 +5,7 @@ using MultiDc.Grains;
 
 namespace MultiDc.OrleansProviders.Queueing;
 
-/// <summary>Passes writes, linearizable reads and scans through a queue. Providers make no other calls in numbers.</summary>
+/// <summary>Passes writes, the reads of activations and scans through a queue. Providers make no other calls in numbers.</summary>
 internal sealed class QueuedClient(IMultiDcClient inner, CallQueue queue, CallKind readKind) : DelegatingMultiDcClient(inner)
 {
     // So 8 MiB of values are in progress at most, or 16 scans. A scan asks every shard, in calls that it shares with nobody.
@@ -24,10 +24,17 @@ internal sealed class QueuedClient(IMultiDcClient inner, CallQueue queue, CallKi
         static detail => new([], null, new(RejectionReason.Overloaded, detail)));
 
     public override Task<ReadResult> GetAsync(
-        string keyspace, ReadOnlyMemory<byte> key, ReadLevel level, TimeSpan? timeout, CancellationToken cancellationToken) =>
-        level.Kind != ReadLevelKind.Linearizable ? Inner.GetAsync(keyspace, key, level, timeout, cancellationToken) : gets.ReadAsync(
-            $"{keyspace} {NameOf(key)}", readKind,
+        string keyspace, ReadOnlyMemory<byte> key, ReadLevel level, TimeSpan? timeout, CancellationToken cancellationToken)
+    {
+        if (level is { Kind: not ReadLevelKind.Linearizable, Minimum: null })
+        {
+            return Inner.GetAsync(keyspace, key, level, timeout, cancellationToken);
+        }
+
+        return gets.ReadAsync(
+            $"{keyspace} {NameOf(key)} {level.Minimum}", readKind,
             () => Inner.GetAsync(keyspace, key, level, timeout ?? queue.CallTimeout, CancellationToken.None), cancellationToken);
+    }
 
     public override Task<WriteResult> WriteAsync(
         string keyspace, WriteOperation operation, TimeSpan? timeout, CancellationToken cancellationToken) => queue.RunAsync(

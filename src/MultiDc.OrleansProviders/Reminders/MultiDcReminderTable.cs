@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using MultiDc.Client;
 using MultiDc.OrleansProviders.Hosting;
+using MultiDc.OrleansProviders.Queueing;
 using MultiDc.OrleansProviders.Shared;
 using Orleans.Reminders;
 
@@ -12,6 +13,7 @@ internal sealed class MultiDcReminderTable(IServiceProvider services, IOptions<M
     : IReminderTable, ILifecycleParticipant<ISiloLifecycle>
 {
     private readonly ProviderConnection connection = new(services, options.Value);
+    private readonly ProviderConnection refreshes = new(services, options.Value) { Queue = QueueKind.Background };
 
     // Null in a host that was not started, such as a tool, and in a silo whose ticks would seem missed because it claims none.
     private ILocalSiloDetails? silo;
@@ -47,11 +49,11 @@ internal sealed class MultiDcReminderTable(IServiceProvider services, IOptions<M
     public Task TestOnlyClearTable() => TestOnlyClearTable(CancellationToken.None);
 
     public Task<ReminderTableData> ReadRows(GrainId grainId, CancellationToken cancellationToken) =>
-        ReadAsync([KeyInterval.OfPrefix(connection.Keys.RemindersOf(grainId))], cancellationToken);
+        ReadAsync(connection, [KeyInterval.OfPrefix(connection.Keys.RemindersOf(grainId))], cancellationToken);
 
     public Task<ReminderTableData> ReadRows(uint begin, uint end, CancellationToken cancellationToken)
     {
-        var reading = ReadAsync(IntervalsOf(begin, end), cancellationToken);
+        var reading = ReadAsync(refreshes, IntervalsOf(begin, end), cancellationToken);
         reading = timerRestart?.MarkAsync(reading) ?? reading;
         return missedTicks?.ObserveAsync(reading) ?? reading;
     }
@@ -115,7 +117,7 @@ internal sealed class MultiDcReminderTable(IServiceProvider services, IOptions<M
     private KeyInterval Hashes(uint first, uint last) =>
         KeyInterval.Between(connection.Keys.RemindersAt(first), $"{connection.Keys.RemindersAt(last)}0");
 
-    private async Task<ReminderTableData> ReadAsync(KeyInterval[] intervals, CancellationToken cancellationToken)
+    private async Task<ReminderTableData> ReadAsync(ProviderConnection source, KeyInterval[] intervals, CancellationToken cancellationToken)
     {
         // After a first read that has failed, Orleans refuses new reminders for up to 30 s, also those of a startup task.
         if (services.GetService<DeferringLifecycle>() is { } start)
@@ -126,7 +128,7 @@ internal sealed class MultiDcReminderTable(IServiceProvider services, IOptions<M
         List<ReminderEntry> rows = [];
         foreach (var keys in intervals)
         {
-            await foreach (var entry in connection.Keyspace.ScanAsync(keys, cancellationToken).ConfigureAwait(false))
+            await foreach (var entry in source.Keyspace.ScanAsync(keys, cancellationToken).ConfigureAwait(false))
             {
                 rows.Add(StoredReminder.Read(entry));
             }

@@ -20,15 +20,15 @@ internal sealed class ProviderConnection(IServiceProvider services, MultiDcProvi
     /// <summary>Decides when its reads have their turn in the keyspace's queue.</summary>
     public CallKind Reads { get; init; } = CallKind.Read;
 
-    /// <summary>True if its calls wait behind no work of the application.</summary>
-    public bool HasPriority { get; init; }
+    /// <summary>The queue in which its calls wait.</summary>
+    public QueueKind Queue { get; init; }
 
     /// <summary>
     /// The keyspace, with linearizable reads whatever its default is. The client is found at the first use: Orleans creates providers
     /// while it creates the silo, and the client of a silo with MultiDc needs that silo.
     /// </summary>
     public MultiDcKeyspace Keyspace => field ??= services.GetRequiredService<ProviderQueues>()
-        .Open(Client, options.Keyspace, Reads, HasPriority)
+        .Open(Client, options.Keyspace, Reads, Queue)
         .WithReadLevel(ReadLevel.Linearizable);
 
     /// <summary>The client itself, whose calls pass no queue.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Time.Testing;
 using MultiDc.OrleansProviders.Queueing;
 using MultiDc.OrleansProviders.Shared;
@@ -103,6 +104,28 @@ public sealed class QueueTests : ProviderTests
     }
 
     [Fact]
+    public async Task Blocked_refreshes_of_reminders_delay_no_other_call()
+    {
+        var client = new BlockedScans(Store.Client, first.Task);
+        var silo = Silo(silo => silo.AddMultiDcGrainStorageAsDefault().UseMultiDcReminderService()
+            .Services.AddSingleton<IMultiDcClient>(client));
+        var table = silo.GetRequiredService<IReminderTable>();
+        var refreshes = Task.WhenAll(Enumerable.Range(0, 30).Select(range => table.ReadRows((uint)range, (uint)range + 1)));
+
+        await UseAsync().WaitAsync(TimeSpan.FromMinutes(1));
+
+        Assert.False(refreshes.IsCompleted);
+        await LetGoAsync(refreshes);
+
+        async Task UseAsync()
+        {
+            await silo.Storage().SetAsync(Given.Ada, "tea");
+            Assert.Equal("tea", await silo.Storage().ItemAsync(Given.Ada));
+            Assert.Empty((await table.ReadRows(Given.Ada)).Reminders);
+        }
+    }
+
+    [Fact]
     public async Task A_read_never_joins_one_that_was_sent_before_it_began()
     {
         var reads = new MergedReads<string>(new(1, 1, Patience, time, metrics), 1, static _ => false, static text => text);
@@ -127,6 +150,23 @@ public sealed class QueueTests : ProviderTests
             sent.Enqueue(name);
             return Task.FromResult(name);
         }
+    }
+
+    /// <summary>Scans of all shards wait for the gate. The scans of one grain's keys have a hash tag, and do not.</summary>
+    private sealed class BlockedScans(IMultiDcClient inner, Task gate) : DelegatingMultiDcClient(inner)
+    {
+        public override async IAsyncEnumerable<KeyValueEntry> ScanRangeAsync(
+            string keyspace, KeyInterval keys, bool backwards, TimeSpan? timeout,
+            [EnumeratorCancellation] CancellationToken cancellationToken)
+        {
+            await (keys.From.Span.Contains((byte)'{') ? Task.CompletedTask : gate);
+            await foreach (var entry in Inner.ScanRangeAsync(keyspace, keys, backwards, timeout, cancellationToken))
+            {
+                yield return entry;
+            }
+        }
+
+        protected override IMultiDcClient Wrap(IMultiDcClient inner) => new BlockedScans(inner, gate);
     }
 
     private sealed class BusyTime : FakeTimeProvider

@@ -114,10 +114,15 @@ public sealed class TallyGrain([PersistentState("tally")] IPersistentState<int> 
 
     private string Key => this.GetPrimaryKeyString();
 
-    public override Task OnActivateAsync(CancellationToken cancellationToken)
+    public override async Task OnActivateAsync(CancellationToken cancellationToken)
     {
         notes.Add(Key, "activated");
-        return Task.CompletedTask;
+        if (Key.EndsWith("-rereads", StringComparison.Ordinal))
+        {
+            await tally.WriteStateAsync(cancellationToken).ConfigureAwait(
+                ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            await tally.ReadStateAsync(cancellationToken);
+        }
     }
 
     public override async Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)

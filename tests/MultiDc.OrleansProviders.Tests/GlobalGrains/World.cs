@@ -41,6 +41,9 @@ public sealed class World : IAsyncLifetime
     /// <summary>The keys that silos have read or written.</summary>
     public ConcurrentQueue<string> Requests { get; } = new();
 
+    /// <summary>The keys that silos have read, with the level of each read.</summary>
+    public ConcurrentQueue<(string Key, ReadLevel Level)> Reads { get; } = new();
+
     /// <summary>The request of the last call that waits at its gate, as its grain got it.</summary>
     public IInvokable? LastWait { get; private set; }
 
@@ -112,7 +115,7 @@ public sealed class World : IAsyncLifetime
         {
             builder.Configuration.AddCommandLine(["MultiDc:Application=app"]);
             var store = Store.CreateClient(FaultsOf(name));
-            silo.Services.AddSingleton(store).AddSingleton(Notes)
+            silo.Services.AddSingleton<IMultiDcClient>(new LevelRecorder(store, Reads)).AddSingleton(Notes)
                 .AddSingleton(_ => new MultiDcLocks(store, time, Random.Shared.NextDouble));
             KeepClasses(silo, typeof(TallyGrain), typeof(BoxGrain<>), typeof(NearGrain), typeof(PurseGrain), typeof(LogDiaryGrain));
             silo.Configure<ClusterOptions>(options => options.ClusterId = name.TrimEnd('2')).Configure<SiloOptions>(o => o.SiloName = name)
@@ -180,6 +183,19 @@ public sealed class World : IAsyncLifetime
             return faults.TryRemove(armed, out var fault) ? fault : null;
         },
     };
+
+    private sealed class LevelRecorder(IMultiDcClient inner, ConcurrentQueue<(string Key, ReadLevel Level)> reads)
+        : DelegatingMultiDcClient(inner)
+    {
+        public override Task<ReadResult> GetAsync(
+            string keyspace, ReadOnlyMemory<byte> key, ReadLevel level, TimeSpan? timeout, CancellationToken cancellationToken)
+        {
+            reads.Enqueue((Encoding.UTF8.GetString(key.Span), level));
+            return Inner.GetAsync(keyspace, key, level, timeout, cancellationToken);
+        }
+
+        protected override IMultiDcClient Wrap(IMultiDcClient inner) => new LevelRecorder(inner, reads);
+    }
 
     private sealed class JumpingTime : TimeProvider
     {

@@ -6,6 +6,9 @@ internal sealed record GrainRunPlan
     /// <summary>Earlier seeds run without link monitoring, so that the recorded ones keep their meaning.</summary>
     private const ulong FirstSeedWithLinkMonitoring = 100_000;
 
+    /// <summary>In earlier seeds, every read returns the newest state.</summary>
+    private const ulong FirstSeedWithLaggingReplicas = 200_000;
+
     /// <summary>The number of silos in each cluster.</summary>
     public required int[] Silos { get; init; }
 
@@ -24,6 +27,9 @@ internal sealed record GrainRunPlan
 
     /// <summary>The longest delay of a message between datacenters, without faults.</summary>
     public required TimeSpan Latency { get; init; }
+
+    /// <inheritdoc cref="ModelWorld.ReplicaLag"/>
+    public TimeSpan ReplicaLag { get; init; }
 
     /// <summary>The clusters from this number on do not monitor their links, like those of release 0.5.0.</summary>
     public int MonitoringClusters { get; init; }
@@ -46,6 +52,11 @@ internal sealed record GrainRunPlan
             return plan;
         }
 
+        if (seed >= FirstSeedWithLaggingReplicas)
+        {
+            plan = plan with { ReplicaLag = TimeSpan.FromMilliseconds(random.PickOf(30, 300, 3_000, 60_000)) };
+        }
+
         if (random.OneIn(3))
         {
             return plan.WithPartition(random.Pick(Enum.GetValues<Partition>()), random);
@@ -63,7 +74,7 @@ internal sealed record GrainRunPlan
     public override string ToString() =>
         $"silos {string.Join('+', Silos)}, faults [{string.Join(' ', Faults)}], homes {Homes}, versions {HasVersions}, "
         + $"drains {HasDrains}, switches {HasSwitches}, migrations {HasMigrations}, latency {Latency.TotalMilliseconds} ms, "
-        + $"monitoring clusters {MonitoringClusters}, partition {Partition}";
+        + $"monitoring clusters {MonitoringClusters}, partition {Partition}, replica lag {ReplicaLag.TotalMilliseconds} ms";
 
     private static GrainRunPlan DrawWithoutMonitoring(RunRandom random)
     {

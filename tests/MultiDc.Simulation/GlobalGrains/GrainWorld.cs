@@ -36,6 +36,8 @@ internal sealed class GrainWorld : ModelWorld
     /// <summary>Each says whether the first silo cannot connect to the second, which is in another cluster.</summary>
     public List<Func<ModelSilo, ModelSilo, bool>> BrokenLinks { get; } = [];
 
+    public override TimeSpan ReplicaLag => Plan.ReplicaLag;
+
     public override TimeSpan NextLatency() => Random.Between(Plan.Latency / 10, Plan.Latency);
 
     public ModelSilo? PickSilo() => Silos.FindAll(static silo => !silo.Clock.IsKilled) is [_, ..] live ? Random.Pick(live) : null;

@@ -139,7 +139,8 @@ internal sealed class ModelGrain : IGrainMigrationParticipant
     {
         if (saved is null)
         {
-            var entry = await Silo.Get<ProviderConnection>().Keyspace.GetEntryAsync(Key, cancellationToken);
+            var level = Silo.Get<StateFence>().LevelOfRead(activation);
+            var entry = await Silo.Get<ProviderConnection>().Keyspace.WithReadLevel(level).GetEntryAsync(Key, cancellationToken);
             State = saved = entry?.ValueText() ?? "";
             etag = entry?.ModifyRevision.Value ?? 0;
         }

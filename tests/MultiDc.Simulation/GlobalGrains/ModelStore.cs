@@ -12,6 +12,9 @@ internal sealed class ModelStore(ModelWorld world)
     private readonly SortedList<string, KeyValueEntry> entries = new(StringComparer.Ordinal);
     private readonly Dictionary<LeaseId, Lease> leases = [];
 
+    // The entry that each change has replaced, for replicas that lag.
+    private readonly Dictionary<string, List<Change>> history = [];
+
     public event Action<WatchEvent>? Changed;
 
     public event Action? LeaseExpired;
@@ -23,6 +26,19 @@ internal sealed class ModelStore(ModelWorld world)
     public KeyValueEntry? Find(string key) => entries.GetValueOrDefault(key);
 
     public KeyValueEntry? Find(ReadOnlyMemory<byte> key) => Find(Encoding.UTF8.GetString(key.Span));
+
+    /// <summary>Reads from a replica that has the changes up to this time and this revision, and no others.</summary>
+    public KeyValueEntry? FindOld(ReadOnlyMemory<byte> key, TimeSpan time, Revision atLeast)
+    {
+        var name = Encoding.UTF8.GetString(key.Span);
+        if (history.GetValueOrDefault(name)?.Find(change => change.At > time && change.Revision.Value > atLeast.Value) is not { } missed)
+        {
+            return Find(name);
+        }
+
+        world.Note("StaleRead", name);
+        return missed.Former;
+    }
 
     public ulong RevisionOf(string key) => Find(key)?.ModifyRevision.Value ?? 0;
 
@@ -95,6 +111,7 @@ internal sealed class ModelStore(ModelWorld world)
     {
         var name = Encoding.UTF8.GetString(key.Span);
         var former = Find(name);
+        Remember(name, former);
         var entry = entries[name] = new(key, value, former?.CreateRevision ?? Revision, Revision, (former?.Version ?? 0) + 1, lease);
         if (name == GrainWorld.Keys.GlobalSettings)
         {
@@ -111,9 +128,16 @@ internal sealed class ModelStore(ModelWorld world)
         var name = Encoding.UTF8.GetString(key.Span);
         if (entries.Remove(name, out var former))
         {
+            Remember(name, former);
             world.Note(name.StartsWith(GrainWorld.Keys.SiloStatus(""), StringComparison.Ordinal) ? "Swept" : "Deleted", name);
             Changed?.Invoke(new(key, null, former.ModifyRevision));
         }
+    }
+
+    private void Remember(string key, KeyValueEntry? former)
+    {
+        history.TryAdd(key, []);
+        history[key].Add(new(world.Now, Revision, former));
     }
 
     private void Renew(LeaseId id, TimeSpan timeToLive)
@@ -135,6 +159,8 @@ internal sealed class ModelStore(ModelWorld world)
         leases.Remove(id);
         entries.Values.Where(entry => entry.Lease == id).ToList().ForEach(entry => Delete(entry.Key));
     }
+
+    private sealed record Change(TimeSpan At, Revision Revision, KeyValueEntry? Former);
 
     private sealed record Lease(TimeSpan TimeToLive, Revision RenewedAt);
 }

@@ -15,5 +15,8 @@ internal abstract class ModelWorld : PooledWorld
 
     public ModelStore Store { get; }
 
+    /// <summary>How far the replicas are behind that serve reads without a confirmation.</summary>
+    public virtual TimeSpan ReplicaLag => TimeSpan.Zero;
+
     public abstract TimeSpan NextLatency();
 }

@@ -26,7 +26,7 @@ internal sealed class StoreConnection(ModelWorld world, SiloClock clock) : Fault
     public Task<ReadResult> GetAsync(
         string keyspace, ReadOnlyMemory<byte> key, ReadLevel level, TimeSpan? timeout, CancellationToken cancellationToken) =>
         AskAsync<ReadResult>(
-            () => new ReadServed(world.Store.Find(key), world.Store.Revision), new ReadRejected(RejectionReason.Unavailable, NoAnswer),
+            () => new ReadServed(Read(key, level), world.Store.Revision), new ReadRejected(RejectionReason.Unavailable, NoAnswer),
             timeout, cancellationToken);
 
     public Task<WriteResult> WriteAsync(
@@ -105,6 +105,11 @@ internal sealed class StoreConnection(ModelWorld world, SiloClock clock) : Fault
     public Task<IReadOnlyList<ReplicaStatus>> GetStatusAsync(CancellationToken cancellationToken) => throw Unused();
 
     private static NotSupportedException Unused() => new("the providers are not expected to make this call");
+
+    private KeyValueEntry? Read(ReadOnlyMemory<byte> key, ReadLevel level) =>
+        level.Minimum is var (_, revision) && world.ReplicaLag > TimeSpan.Zero
+            ? world.Store.FindOld(key, world.Now - world.ReplicaLag, revision)
+            : world.Store.Find(key);
 
     private WriteResult Write(WriteOperation operation)
     {

@@ -38,6 +38,7 @@ internal sealed partial class ActivationGuard(
             throw new NotOwnerException(ownership.Grain, Ended);
         }
 
+        ownership.EndLoading();
         var running = call.Invoke();
         ownership.BeginCall();
         var patience = running.IsCompleted ? default : ownership.PatienceOf(OrleansTypes.IsOfTransactions(call.Request.GetInterfaceType()));

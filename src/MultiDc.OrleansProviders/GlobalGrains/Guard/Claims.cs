@@ -25,9 +25,14 @@ internal sealed class Claims(
     // A claim whose lease has ended stays void. Who knows its revision replaces it with one write instead of two.
     private readonly VoidClaim?[] voidClaims = new VoidClaim?[VoidClaimSlots];
 
-    public async Task<Location> LocateAsync(GrainId grain, CancellationToken cancellationToken)
+    /// <param name="grain">The grain.</param>
+    /// <param name="mayBeStale">True if the local replica may answer. A wrong route only costs a retry.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    public async Task<Location> LocateAsync(GrainId grain, bool mayBeStale, CancellationToken cancellationToken)
     {
-        if (await connection.Keyspace.GetEntryAsync(connection.Keys.Owner(grain), cancellationToken).ConfigureAwait(false) is not { } entry)
+        var key = connection.Keys.Owner(grain);
+        var keyspace = mayBeStale ? connection.Keyspace.WithReadLevel(ReadLevel.AtLeast(key, default)) : connection.Keyspace;
+        if (await keyspace.GetEntryAsync(key, cancellationToken).ConfigureAwait(false) is not { } entry)
         {
             return default;
         }

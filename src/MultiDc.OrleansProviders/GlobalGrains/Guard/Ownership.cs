@@ -18,6 +18,7 @@ internal sealed class Ownership(IGrainContext context, Guid id, TimeProvider tim
     private readonly CancellationTokenSource otherCalls = new();
     private volatile int runningCalls;
     private volatile bool wasCalled;
+    private volatile bool hasLoaded;
     private volatile bool isLeaving;
     private volatile bool hasEnded;
 
@@ -59,6 +60,11 @@ internal sealed class Ownership(IGrainContext context, Guid id, TimeProvider tim
 
     /// <summary>True before its first call and while any call runs, when further calls may be queued.</summary>
     public bool IsBusy => TakesCalls && (!wasCalled || runningCalls > 0);
+
+    /// <summary>True until its first call or write. Its states are then as they were when it took its claim.</summary>
+    public bool IsLoading => !hasLoaded;
+
+    public void EndLoading() => hasLoaded = true;
 
     public void BeginCall()
     {

@@ -23,6 +23,19 @@ internal sealed class StateFence(IServiceProvider services, MultiDcStorageOption
             throw new InconsistentStateException($"The state of {grain} was not changed: this activation no longer owns the grain.", cause);
         }
 
-        return types.Value?.Contains(grain.Type) == true ? [Conditions.Is(connection.Keys.Owner(grain), ownership?.Revision ?? 0)] : [];
+        ownership?.EndLoading();
+        return IsFenced(grain) ? [Conditions.Is(connection.Keys.Owner(grain), ownership?.Revision ?? 0)] : [];
     }
+
+    /// <summary>
+    /// How fresh a read must be to return the newest state. A claim ends the writes of all other activations, so any replica that has the
+    /// claim can serve the reads that load the grain.
+    /// </summary>
+    /// <param name="reader">The activation that reads its own state, or null.</param>
+    public ReadLevel LevelOfRead(IGrainContext? reader) =>
+        reader?.GetComponent<Ownership>() is { IsLoading: true, Revision: > 0 and var claim } && IsFenced(reader.GrainId)
+            ? ReadLevel.AtLeast(connection.Keys.Owner(reader.GrainId), new(claim))
+            : ReadLevel.Linearizable;
+
+    private bool IsFenced(GrainId grain) => types.Value?.Contains(grain.Type) == true;
 }

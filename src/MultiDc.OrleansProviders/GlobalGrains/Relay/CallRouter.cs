@@ -107,7 +107,8 @@ internal sealed class CallRouter(
     {
         try
         {
-            var location = await claims.LocateAsync(call.Target, call.Cancellation).WaitAsync(call.Remaining, silo.Time);
+            var location = await claims.LocateAsync(call.Target, mayBeStale: !isRetry, call.Cancellation)
+                .WaitAsync(call.Remaining, silo.Time);
             return CallRules.AfterLookUp(silo.State, facts, location, isRetry, silo.Random.Next());
         }
         catch (Exception exception) when (exception is MultiDcRejectedException { IsTransient: true } or TimeoutException)
