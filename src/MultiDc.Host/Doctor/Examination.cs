@@ -11,6 +11,7 @@ internal static class Examination
             .. ConfigurationChecks.Of(facts),
             .. SurvivalChecks.Of(facts),
             .. LeaderChecks.Of(facts),
+            .. LatencyChecks.Of(facts),
             .. BalanceChecks.Of(facts),
             .. SiloChecks.Of(facts),
             .. ShardChecks.Of(facts),

@@ -320,7 +320,7 @@ internal sealed class FactFinder(
             },
             cancellationToken);
         return (
-            new(name, true) { System = link.System, Balance = await balance.ConfigureAwait(false) },
+            new(name, true) { System = link.System, Distance = link.Distance, Balance = await balance.ConfigureAwait(false) },
             await silos.ConfigureAwait(false) ?? []);
     }
 

@@ -49,6 +49,7 @@ internal static class Check
     public const string Copies = "copies";
     public const string Replicas = "replicas";
     public const string Leaders = "leaders";
+    public const string Latency = "latency";
     public const string Shards = "shards";
     public const string Silos = "silos";
     public const string Balance = "balance";

@@ -90,6 +90,9 @@ internal sealed record DatacenterFacts(DatacenterId Name, bool IsUp, string? Tro
     /// <summary>The CPU starvation that a silo last reported, even if it has missed a ping since then.</summary>
     public string? Starvation { get => field ?? System?.Starvation; init; }
 
+    /// <summary>The shortest round trip from this command. Null if none was measured.</summary>
+    public TimeSpan? Distance { get; init; }
+
     /// <summary>How its replicas are spread.</summary>
     public BalanceReport? Balance { get; init; }
 }

@@ -33,6 +33,7 @@ internal static class SettingsFiles
         section["DataFolder"] = $"{Here}data";
         section["Access"] = new JsonObject { ["Mode"] = "Enforce", ["Administrators"] = ListOf([SetupFolder.Administrator]) };
         section["RefuseForeignRestores"] = true;
+        section["Keyspaces"] = DescribeKeyspaces();
         if (plan.BackupTo is not null)
         {
             section["Backup"] = new JsonObject { ["To"] = plan.BackupTo, ["KeyFiles"] = ListOf([$"{Here}backup.key"]) };
@@ -98,7 +99,10 @@ internal static class SettingsFiles
             ["datacenters"] = new JsonArray([.. plan.Datacenters.Select((one, index) => zones.Count > 0
                 ? new JsonObject { ["name"] = one.Name, ["zone"] = zones[index] }
                 : new JsonObject { ["name"] = one.Name, ["gateway"] = one.Gateway })]),
-            ["settings"] = new JsonObject { ["MultiDc"] = new JsonObject { ["RefuseForeignRestores"] = true } },
+            ["settings"] = new JsonObject
+            {
+                ["MultiDc"] = new JsonObject { ["RefuseForeignRestores"] = true, ["Keyspaces"] = DescribeKeyspaces() },
+            },
         };
         if (zones.Count == 0)
         {
@@ -121,6 +125,8 @@ internal static class SettingsFiles
             [.. plan.Datacenters.Select(static one => new JsonObject { ["Name"] = one.Name, ["Gateways"] = ListOf([one.Gateway]) })]),
         ["Tls"] = new JsonObject { ["CaFile"] = caFile, ["CertificateFile"] = certificateFile },
     };
+
+    private static JsonArray DescribeKeyspaces() => [new JsonObject { ["Name"] = "default", ["HasFollowerCommits"] = true }];
 
     private static JsonObject Describe(DatacenterOptions datacenter)
     {

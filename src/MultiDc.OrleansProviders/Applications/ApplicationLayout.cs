@@ -16,6 +16,9 @@ internal sealed record ApplicationLayout(string Name, string Keyspace, string Me
     private const int StateShards = 8;
     private const int DatacentersToSurvive = 3;
 
+    // Beside a silo of release 0.4.0 or earlier, the option would be refused.
+    private const int FirstProtocolWithFollowerCommits = 5;
+
     public string Prefix => $"{Name}/";
 
     /// <summary>The command that creates these keyspaces, and grants the permissions for them.</summary>
@@ -57,12 +60,19 @@ internal sealed record ApplicationLayout(string Name, string Keyspace, string Me
     public IEnumerable<KeyspaceDescriptor> DescribeKeyspaces(RingSnapshot ring, IMultiDcClient client)
     {
         SurvivalGoal? goal = CountDatacenters(ring, client) >= DatacentersToSurvive ? SurvivalGoal.Datacenter : null;
+        var hasFollowerCommits = !ring.Members.Any(static member => member.Protocol is > 0 and < FirstProtocolWithFollowerCommits);
+        var state = new KeyspaceDescriptor(Keyspace, StateShards, default) { Survives = goal, HasFollowerCommits = hasFollowerCommits };
 
         // With transactions, a backup captures streams and their consumers at the same moment.
-        yield return new(Keyspace, StateShards, default) { Purpose = KeyspacePurpose.Application, Survives = goal, HasTransactions = true };
+        yield return state with { Purpose = KeyspacePurpose.Application, HasTransactions = true };
         if (MembershipKeyspace != Keyspace)
         {
-            yield return new(MembershipKeyspace, 1, default) { Purpose = KeyspacePurpose.Membership, Survives = goal };
+            yield return new(MembershipKeyspace, 1, default)
+            {
+                Purpose = KeyspacePurpose.Membership,
+                Survives = goal,
+                HasFollowerCommits = hasFollowerCommits,
+            };
         }
     }
 

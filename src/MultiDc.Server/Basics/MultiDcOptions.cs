@@ -239,4 +239,7 @@ public sealed class KeyspaceOptions
 
     /// <summary>The number of shards, 1 to <see cref="KeyspaceDescriptor.MaxShardCount"/>. Only a split adds more. Default: 8.</summary>
     public int ShardCount { get; set; } = 8;
+
+    /// <summary>Whether a follower in the client's datacenter may confirm writes, which saves a round trip. Default: false.</summary>
+    public bool HasFollowerCommits { get; set; }
 }

@@ -105,7 +105,10 @@ internal sealed partial class KeyspaceOrders(
         foreach (var configured in options.Value.Keyspaces.Where(one => !ring.TryGetKeyspace(one.Name, out _)))
         {
             var keyspace = ring.MoveToSuccessors(
-                new(configured.Name, configured.ShardCount, [.. links.FoundingDatacenters.Order()], links.Witnesses));
+                new(configured.Name, configured.ShardCount, [.. links.FoundingDatacenters.Order()], links.Witnesses)
+                {
+                    HasFollowerCommits = configured.HasFollowerCommits,
+                });
             if ((isFirst ? KeyspaceAdmission.FindExcess(ring, keyspace) : FindRefusal(ring, keyspace)) is not { } refusal)
             {
                 ring = WithNew(ring, keyspace);

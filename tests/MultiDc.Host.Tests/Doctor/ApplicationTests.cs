@@ -46,6 +46,26 @@ public sealed class ApplicationTests
     [Fact]
     public void A_complete_setup_passes() => Assert.Empty(Examination.Of(Ready with { IsProduction = true }).Findings);
 
+    [Theory]
+    [InlineData(65, false, true)]
+    [InlineData(65, true, false)]
+    [InlineData(2, false, false)]
+    public void Follower_commits_are_suggested_between_far_datacenters(int distance, bool areOn, bool isSuggested)
+    {
+        var facts = Ready with
+        {
+            IsProduction = true,
+            Ring = new(new(3), [], [Orders with { HasFollowerCommits = areOn }]),
+            Datacenters =
+                [.. Ready.Datacenters.Select(one => one with { Distance = TimeSpan.FromMilliseconds(one.Name == East ? 1 : distance) })],
+        };
+
+        var diagnosis = Examination.Of(facts);
+
+        Assert.Equal(isSuggested, diagnosis.Findings.Any(static one => one.Remedy.Contains("alter orders --follower-commits on")));
+        Assert.False(diagnosis.IsBad);
+    }
+
     [Fact]
     public void Tls_without_a_mode_is_enforced()
     {

@@ -39,6 +39,7 @@ public sealed class ApplicationSetupTests(SetupCluster system) : IClassFixture<S
         Assert.Equal(
             [(KeyspacePurpose.Application, true, SurvivalGoal.Datacenter), (KeyspacePurpose.Membership, false, SurvivalGoal.Datacenter)],
             (await KeyspacesAsync("shop")).Select(static one => (one.Purpose!.Value, one.HasTransactions, one.Survives!.Value)));
+        Assert.All(await KeyspacesAsync("shop"), static one => Assert.True(one.HasFollowerCommits));
         await RunAsync(0, "grains", "off", "shop");
         await RunAsync(0, "get", "shop/global/{shop}/settings", "-k", "shop");
         Assert.Contains("names other keyspaces", await RunAsync(73, "app", "create", "shop", "-k", "other", "--folder", folder.Path));
@@ -52,6 +53,17 @@ public sealed class ApplicationSetupTests(SetupCluster system) : IClassFixture<S
         var keyspaces = ApplicationLayout.Of("early", null, null).DescribeKeyspaces(new(ring.Version, [ring.Members[0]], []), client);
 
         Assert.Equal([SurvivalGoal.Datacenter, SurvivalGoal.Datacenter], keyspaces.Select(static one => one.Survives));
+    }
+
+    [Fact]
+    public async Task Follower_commits_are_left_off_beside_a_silo_that_would_refuse_them()
+    {
+        var ring = (await client.GetRingAsync())!;
+        var withOldSilo = new RingSnapshot(ring.Version, [ring.Members[0] with { Protocol = 4 }], []);
+
+        var keyspaces = ApplicationLayout.Of("old", null, null).DescribeKeyspaces(withOldSilo, client);
+
+        Assert.DoesNotContain(keyspaces, static one => one.HasFollowerCommits);
     }
 
     [Fact]
