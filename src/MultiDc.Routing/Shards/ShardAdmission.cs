@@ -56,16 +56,16 @@ internal sealed class ShardAdmission(ShardRouterOptions options, TimeProvider ti
     /// itself. Requests start in the order in which they came. Afterwards the request must call <see cref="Leave"/>.
     /// </summary>
     /// <param name="isWrite">Whether the request is a write.</param>
+    /// <param name="writeBytes">The <see cref="WriteWindow.SizeOf"/> of a write. The same number must be passed when it leaves.</param>
     /// <param name="timeout">The caller's time limit.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <param name="ended">Cancelled when the router ends: <see cref="ObjectDisposedException"/>.</param>
-    /// <param name="writeBytes">The <see cref="WriteWindow.SizeOf"/> of a write. The same number must be passed when it leaves.</param>
     /// <returns>
     /// Null if the request may start. Otherwise it is rejected, because too many wait or no place became free in time; the result is the
     /// time after which to try again.
     /// </returns>
     public async ValueTask<TimeSpan?> EnterOrRefuseAsync(
-        bool isWrite, TimeSpan timeout, CancellationToken cancellationToken, CancellationToken ended = default, long writeBytes = 0)
+        bool isWrite, long writeBytes, TimeSpan timeout, CancellationToken cancellationToken, CancellationToken ended = default)
     {
         LinkedListNode<Waiter> place;
         lock (access)

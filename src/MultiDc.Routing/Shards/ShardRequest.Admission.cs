@@ -35,7 +35,7 @@ internal sealed partial class ShardRequest
         }
 
         ThrowIfEnded();
-        return Admission?.EnterOrRefuseAsync(IsWrite, Remaining, cancellationToken, Ended, WriteBytes)
+        return Admission?.EnterOrRefuseAsync(IsWrite, WriteBytes, Remaining, cancellationToken, Ended)
             ?? ValueTask.FromResult<TimeSpan?>(null);
     }
 

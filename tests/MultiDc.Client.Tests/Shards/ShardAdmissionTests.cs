@@ -16,10 +16,10 @@ public sealed class ShardAdmissionTests
     public async Task Whoever_finds_no_place_waits_in_order_and_is_let_in_as_others_leave()
     {
         var admission = New(least: 1, most: 2, waiting: 2);
-        Assert.Null(await Soon(admission.EnterOrRefuseAsync(isWrite: false, Patience, default)));
-        Assert.Null(await Soon(admission.EnterOrRefuseAsync(isWrite: false, Patience, default)));
-        var first = admission.EnterOrRefuseAsync(isWrite: false, Patience, default).AsTask();
-        var second = admission.EnterOrRefuseAsync(isWrite: false, Patience, default).AsTask();
+        Assert.Null(await Soon(admission.EnterOrRefuseAsync(isWrite: false, 0, Patience, default)));
+        Assert.Null(await Soon(admission.EnterOrRefuseAsync(isWrite: false, 0, Patience, default)));
+        var first = admission.EnterOrRefuseAsync(isWrite: false, 0, Patience, default).AsTask();
+        var second = admission.EnterOrRefuseAsync(isWrite: false, 0, Patience, default).AsTask();
         admission.Leave(isWrite: false);
         Assert.Null(await Soon(first));
         Assert.False(second.IsCompleted);
@@ -31,14 +31,15 @@ public sealed class ShardAdmissionTests
     public async Task Whoever_finds_no_place_to_wait_is_refused_at_once_and_told_when_to_come_again()
     {
         var admission = New(least: 1, most: 1, waiting: 1);
-        Assert.Null(await Soon(admission.EnterOrRefuseAsync(isWrite: false, Patience, default)));
+        Assert.Null(await Soon(admission.EnterOrRefuseAsync(isWrite: false, 0, Patience, default)));
         for (var i = 0; i < 200; i++)
         {
             admission.Answered(TimeSpan.FromMilliseconds(300), Prompt);
         }
 
-        var waiting = admission.EnterOrRefuseAsync(isWrite: false, Patience, default).AsTask();
-        Assert.InRange((await Soon(admission.EnterOrRefuseAsync(isWrite: false, Patience, default)))!.Value.TotalMilliseconds, 590, 610);
+        var waiting = admission.EnterOrRefuseAsync(isWrite: false, 0, Patience, default).AsTask();
+        var retryAfter = await Soon(admission.EnterOrRefuseAsync(isWrite: false, 0, Patience, default));
+        Assert.InRange(retryAfter!.Value.TotalMilliseconds, 590, 610);
         Assert.False(waiting.IsCompleted);
     }
 
@@ -46,17 +47,17 @@ public sealed class ShardAdmissionTests
     public async Task Nobody_waits_longer_than_half_of_its_patience_and_whoever_gave_up_takes_no_place()
     {
         var admission = New(least: 1, most: 1, waiting: 1);
-        Assert.Null(await Soon(admission.EnterOrRefuseAsync(isWrite: false, Patience, default)));
-        var tooLong = admission.EnterOrRefuseAsync(isWrite: false, Patience, default).AsTask();
+        Assert.Null(await Soon(admission.EnterOrRefuseAsync(isWrite: false, 0, Patience, default)));
+        var tooLong = admission.EnterOrRefuseAsync(isWrite: false, 0, Patience, default).AsTask();
         time.Advance(Patience / 2);
         Assert.NotNull(await Soon(tooLong));
 
         using var stop = new CancellationTokenSource();
-        var cancelled = admission.EnterOrRefuseAsync(isWrite: false, Patience, stop.Token).AsTask();
+        var cancelled = admission.EnterOrRefuseAsync(isWrite: false, 0, Patience, stop.Token).AsTask();
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Soon(cancelled));
 
-        var next = admission.EnterOrRefuseAsync(isWrite: false, Patience, default).AsTask();
+        var next = admission.EnterOrRefuseAsync(isWrite: false, 0, Patience, default).AsTask();
         admission.Leave(isWrite: false);
         Assert.Null(await Soon(next));
     }
@@ -78,7 +79,7 @@ public sealed class ShardAdmissionTests
 
         Assert.Equal(10, admission.Limit);
         await FillAsync(admission, 10);
-        Assert.NotNull(await Soon(admission.EnterOrRefuseAsync(isWrite: false, Patience, default)));
+        Assert.NotNull(await Soon(admission.EnterOrRefuseAsync(isWrite: false, 0, Patience, default)));
     }
 
     [Fact]
@@ -93,7 +94,7 @@ public sealed class ShardAdmissionTests
 
         Assert.Equal(before, admission.Limit);
         await FillAsync(admission, before);
-        var waiting = admission.EnterOrRefuseAsync(isWrite: false, Patience, default).AsTask();
+        var waiting = admission.EnterOrRefuseAsync(isWrite: false, 0, Patience, default).AsTask();
         for (var i = 0; i < before + 1; i++)
         {
             admission.Answered(Prompt / 2, Prompt);
@@ -113,12 +114,13 @@ public sealed class ShardAdmissionTests
     public async Task Writes_beyond_their_own_limit_wait_without_keeping_reads_out()
     {
         var admission = New(least: 1, most: 3, waiting: 1, writes: 1);
-        Assert.Null(await Soon(admission.EnterOrRefuseAsync(isWrite: true, Patience, default)));
+        Assert.Null(await Soon(admission.EnterOrRefuseAsync(isWrite: true, 0, Patience, default)));
 
         // One may wait in any case, and two more while two reads could still start.
-        var writes = Enumerable.Range(0, 3).Select(_ => admission.EnterOrRefuseAsync(isWrite: true, Patience, default).AsTask()).ToArray();
-        Assert.NotNull(await Soon(admission.EnterOrRefuseAsync(isWrite: true, Patience, default)));
-        Assert.Null(await Soon(admission.EnterOrRefuseAsync(isWrite: false, Patience, default)));
+        var writes = Enumerable.Range(0, 3)
+            .Select(_ => admission.EnterOrRefuseAsync(isWrite: true, 0, Patience, default).AsTask()).ToArray();
+        Assert.NotNull(await Soon(admission.EnterOrRefuseAsync(isWrite: true, 0, Patience, default)));
+        Assert.Null(await Soon(admission.EnterOrRefuseAsync(isWrite: false, 0, Patience, default)));
         Assert.All(writes, static write => Assert.False(write.IsCompleted));
         foreach (var write in writes)
         {
@@ -131,10 +133,10 @@ public sealed class ShardAdmissionTests
     public async Task Reads_and_writes_that_wait_start_in_the_order_in_which_they_came()
     {
         var admission = New(least: 1, most: 1, waiting: 4);
-        Assert.Null(await Soon(admission.EnterOrRefuseAsync(isWrite: false, Patience, default)));
+        Assert.Null(await Soon(admission.EnterOrRefuseAsync(isWrite: false, 0, Patience, default)));
         var before = false;
         foreach (var (isWrite, entering) in new[] { true, false, false, true }
-            .Select(isWrite => (isWrite, admission.EnterOrRefuseAsync(isWrite, Patience, default).AsTask())).ToArray())
+            .Select(isWrite => (isWrite, admission.EnterOrRefuseAsync(isWrite, 0, Patience, default).AsTask())).ToArray())
         {
             Assert.False(entering.IsCompleted);
             admission.Leave(before);
@@ -176,13 +178,14 @@ public sealed class ShardAdmissionTests
     public async Task Waiting_writes_take_no_room_from_waiting_reads()
     {
         var admission = New(least: 1, most: 3, waiting: 1, writes: 1);
-        Assert.Null(await Soon(admission.EnterOrRefuseAsync(isWrite: true, Patience, default)));
-        var writes = Enumerable.Range(0, 3).Select(_ => admission.EnterOrRefuseAsync(isWrite: true, Patience, default).AsTask()).ToArray();
+        Assert.Null(await Soon(admission.EnterOrRefuseAsync(isWrite: true, 0, Patience, default)));
+        var writes = Enumerable.Range(0, 3)
+            .Select(_ => admission.EnterOrRefuseAsync(isWrite: true, 0, Patience, default).AsTask()).ToArray();
         await FillAsync(admission, 2);
 
-        var read = admission.EnterOrRefuseAsync(isWrite: false, Patience, default).AsTask();
+        var read = admission.EnterOrRefuseAsync(isWrite: false, 0, Patience, default).AsTask();
         Assert.False(read.IsCompleted);
-        Assert.NotNull(await Soon(admission.EnterOrRefuseAsync(isWrite: false, Patience, default)));
+        Assert.NotNull(await Soon(admission.EnterOrRefuseAsync(isWrite: false, 0, Patience, default)));
         admission.Leave(isWrite: false);
         Assert.Null(await Soon(read));
         Assert.All(writes, static write => Assert.False(write.IsCompleted));
@@ -202,7 +205,7 @@ public sealed class ShardAdmissionTests
     {
         for (var i = 0; i < count; i++)
         {
-            Assert.Null(await Soon(admission.EnterOrRefuseAsync(isWrite: false, Patience, default)));
+            Assert.Null(await Soon(admission.EnterOrRefuseAsync(isWrite: false, 0, Patience, default)));
         }
     }
 }
