@@ -42,9 +42,13 @@ public sealed class CallGoldenTests : IDisposable
         WritesOf030Hex.Replace("C101C101C101E0", "C101C101C10101010101E0", StringComparison.Ordinal);
 
     // After release 0.4.0, each says whether a follower may answer it.
-    private static readonly string ReadsHex =
+    private static readonly string ReadsOf050Hex =
         ReadsOf040Hex.Replace("C101010101010101E0", "C1010101010101010101E0", StringComparison.Ordinal);
     private static readonly string WritesHex = WritesOf040Hex.Replace("C10101010101E0", "C10101010101C101E0", StringComparison.Ordinal);
+
+    // After release 0.5.0, a read ends with its minimum revision. It is null here.
+    private static readonly string ReadsHex =
+        ReadsOf050Hex.Replace("C1010101010101010101E0", "C1010101010101010101C101E0", StringComparison.Ordinal);
 
     private readonly ServiceProvider services = new ServiceCollection().AddSerializer().BuildServiceProvider();
 
@@ -99,6 +103,7 @@ public sealed class CallGoldenTests : IDisposable
         ReadAsNow<ReadManyRequest>(ReadsOf030Hex, ReadsHex);
         ReadAsNow<WriteManyRequest>(WritesOf040Hex, WritesHex);
         ReadAsNow<ReadManyRequest>(ReadsOf040Hex, ReadsHex);
+        ReadAsNow<ReadManyRequest>(ReadsOf050Hex, ReadsHex);
         ReadAsNow<WriteManyReply>(OutcomesOf020Hex, OutcomesHex);
         ReadAsNow<ReadManyReply>(EntriesOf020Hex, EntriesHex);
 

@@ -51,7 +51,7 @@ public sealed partial class MessageRoundTripTests : IDisposable
         var root = Repository.PathOf("src");
         var declaring = Directory.EnumerateFiles(root, "*.cs", SearchOption.AllDirectories)
             .Select(file => Path.GetRelativePath(root, file).Split(Path.DirectorySeparatorChar))
-            .Where(static parts => !parts.Intersect(["samples", "Playground", "obj", "bin"]).Any())
+            .Where(static parts => !parts.Intersect(["samples", "templates", "Playground", "obj", "bin"]).Any())
             .Where(parts => MessageDeclaration.IsMatch(File.ReadAllText(Path.Combine([root, .. parts]))))
             .Select(static parts => parts[0]);
         Assert.Equal(declaring.Distinct().Order(), RandomMessages.Product.Select(static assembly => assembly.GetName().Name!).Order());
