@@ -16,7 +16,7 @@ for part in ../functions ../local/runtime ../local/packages servers multidc etcd
 
 network=everywhere client_dc=dc1 rate=25 rounds=3 seconds=3 warm_up=30 gather_seconds=90 shards=8 leaders=auto build=1 results=
 systems=(etcd multidc multidc+follower-commits)
-workloads=(put get grain lock)
+workloads=(put get grain activation lock session transaction event)
 round_trips=(65 75 135)
 settings=() orders=() answers=()
 
@@ -26,7 +26,8 @@ usage: latency.sh [OPTION...]      as root: measures each datacenter's latency f
 
   --systems "etcd multidc multidc+follower-commits"
                                    the last is a second keyspace, with --follower-commits on; default: all three
-  --workloads "put get grain lock" grain: a grain writes its state; lock: acquiring a free lock; etcd skips these two; default: all four
+  --workloads "put get grain activation lock session transaction event"
+                                   see infra/bench/README.md; etcd runs only put and get; default: all
   --round-trips "65 75 135"        milliseconds for dc1-dc2, dc1-dc3 and dc2-dc3
   --leaders auto|together|spread   auto: MultiDc's default policy; together: pinned to dc1, which saves the wait; default: auto
   --gather-seconds N               how long the warm-up may last until the leaders of "auto" have settled; default: 90
@@ -47,7 +48,8 @@ EOF
 require_value() { [[ $2 =~ ^($3)$ ]] || die $wrong_usage "'$2' is not a valid value of $1; see \"latency.sh --help\""; }
 
 take_options() {
-    local name system='(etcd|multidc|multidc\+follower-commits)' workload='(put|get|grain|lock)'
+    local name system='(etcd|multidc|multidc\+follower-commits)'
+    local workload='(put|get|grain|activation|lock|session|transaction|event)'
     while [ $# -gt 0 ]; do
         case $1 in
             --help | -h) usage && exit 0 ;;

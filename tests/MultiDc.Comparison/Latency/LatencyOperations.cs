@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using System.Net;
+using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using MultiDc.Client;
@@ -7,6 +9,7 @@ using MultiDc.Comparison.Etcd;
 using MultiDc.Comparison.Servers.Grain;
 using MultiDc.Raft;
 using MultiDc.Trials.Bench;
+using Orleans.Streams;
 
 namespace MultiDc.Comparison.Latency;
 
@@ -24,6 +27,7 @@ internal sealed class LatencyOperations(string datacenter, string connection, Ur
 
     private readonly BenchData data = new(Keys, valueBytes: 256, seed: 1);
     private readonly List<IHost> silos = [];
+    private readonly Dictionary<string, IServiceProvider> applications = [];
     private IMultiDcConnection? client;
     private MultiDcLocks? locks;
     private EtcdTarget? etcd;
@@ -43,6 +47,10 @@ internal sealed class LatencyOperations(string datacenter, string connection, Ur
         {
             "grain" => await PrepareGrainsAsync(keyspace, stop),
             "lock" => key => AcquireAsync(locks, keyspace, key, stop),
+            "activation" => PrepareActivations(await StartApplicationAsync(keyspace, stop)),
+            "session" => await PrepareSessionsAsync(await StartApplicationAsync(keyspace, stop), stop),
+            "event" => PrepareFirstEvents(await StartApplicationAsync(keyspace, stop), stop),
+            "transaction" => Timed(key => IncrementAsync(client.Keyspace(keyspace), $"counter/{datacenter}-{key}", stop)),
             _ => await PrepareKeysAsync(new MultiDcTarget(client, null, keyspace, Timeout), workload, stop),
         };
     }
@@ -75,6 +83,9 @@ internal sealed class LatencyOperations(string datacenter, string connection, Ur
         }
     }
 
+    private static Task IncrementAsync(MultiDcKeyspace keyspace, string key, CancellationToken stop) =>
+        keyspace.TransactAsync(async transaction => transaction.Put(key, $"{await transaction.GetNumberAsync(key) + 1}"), stop);
+
     private async Task<TimedOperation> PrepareKeysAsync(IBenchTarget target, string workload, CancellationToken stop)
     {
         await Task.WhenAll(Enumerable.Range(0, Keys).Select(PutAsync));
@@ -103,6 +114,51 @@ internal sealed class LatencyOperations(string datacenter, string connection, Ur
         return Timed(WriteAsync);
 
         Task WriteAsync(int key) => grains.GetGrain<IEntryGrain>($"{datacenter}-{key}").PutAsync(NextValue().ToArray());
+    }
+
+    private async Task<IServiceProvider> StartApplicationAsync(string keyspace, CancellationToken stop)
+    {
+        if (!applications.TryGetValue(keyspace, out var services))
+        {
+            var host = ApplicationHost.Build(datacenter, new(IPAddress.Loopback, FirstSiloPort + silos.Count), connection, keyspace);
+            await host.StartAsync(stop);
+            silos.Add(host);
+            services = applications[keyspace] = host.Services;
+        }
+
+        return services;
+    }
+
+    private TimedOperation PrepareActivations(IServiceProvider application)
+    {
+        var grains = application.GetRequiredService<IGrainFactory>();
+        return Timed(_ => grains.GetGrain<IEntryGrain>($"{Guid.NewGuid()}").GetAsync());
+    }
+
+    // ASP.NET Core's middleware makes these two calls for a request that reads its session.
+    private async Task<TimedOperation> PrepareSessionsAsync(IServiceProvider application, CancellationToken stop)
+    {
+        var cache = application.GetRequiredService<IDistributedCache>();
+        var expiration = new DistributedCacheEntryOptions { SlidingExpiration = TimeSpan.FromMinutes(20) };
+        await Task.WhenAll(Enumerable.Range(0, Keys).Select(key => cache.SetAsync($"{key}", NextValue().ToArray(), expiration, stop)));
+        return Timed(async key =>
+        {
+            _ = await cache.GetAsync($"{key}", stop) ?? throw new InvalidOperationException("the session has expired");
+            await cache.RefreshAsync($"{key}", stop);
+        });
+    }
+
+    private TimedOperation PrepareFirstEvents(IServiceProvider application, CancellationToken stop)
+    {
+        var streams = application.GetRequiredService<IClusterClient>().GetStreamProvider(ApplicationHost.StreamProvider);
+        var awaited = application.GetRequiredService<ConcurrentDictionary<string, TaskCompletionSource>>();
+        return Timed(async _ =>
+        {
+            var key = $"{Guid.NewGuid()}";
+            var handled = awaited[key] = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            await streams.GetStream<string>(FirstEventGrain.Namespace, key).OnNextAsync(key);
+            await handled.Task.WaitAsync(Timeout, time, stop);
+        });
     }
 
     // The release is not part of the latency.
