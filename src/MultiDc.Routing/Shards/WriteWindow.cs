@@ -13,7 +13,7 @@ internal sealed class WriteWindow(Func<TimeSpan>? findTarget = null)
     public static readonly TimeSpan LongestTarget = TimeSpan.FromSeconds(3);
 
     // So little data is not the cause of a delay, and limiting it would only make a slow disk's flushes smaller.
-    private const double AlwaysAllowedBytes = 16 * 1024;
+    private const double AlwaysAllowedBytes = 32 * 1024;
 
     // The delay may come from the distance instead of a queue, so the first limit leaves room for a burst.
     private const double FirstAllowedBytes = 128 * 1024;
