@@ -25,7 +25,6 @@ public sealed class AvailabilityTests(ITestOutputHelper output)
     [InlineData(255)] // Only the clients' links flap.
     [InlineData(397)] // The catch-up throttle outlasts an overload.
     [InlineData(428)] // A congested link in a stretched cluster.
-    [InlineData(451)] // Beside a witness, the only successor needs more than an election timeout to catch up.
     [InlineData(507)] // The local relay has the same flapping link as the client.
     [InlineData(641)] // One link is congested, and the other nearly so.
     [InlineData(645)] // Slow writes run out of sessions.

@@ -42,7 +42,11 @@ public sealed class DataBrowserTests(BrowsedCluster shared) : IClassFixture<Brow
         foreach (var (visitor, prefix) in new[] { (Admin, ""), (reader, "mart/") })
         {
             var page = await visitor.AskAsync("api/data/grains", new { keyspace = "default", prefix });
-            Assert.Matches("mart.*on.*open.*grains\":3.*us.*drained", Assert.Single(page["applications"]!.AsArray())!.ToJsonString());
+            var applications = page["applications"]!.AsArray().Select(static one => one!.ToJsonString());
+
+            // The administrator also sees the applications of other tests.
+            var mart = Assert.Single(applications, one => visitor == reader || one.Contains("mart", StringComparison.Ordinal));
+            Assert.Matches("mart.*on.*open.*grains\":3.*us.*drained", mart);
         }
 
         using var other = await shared.AddReaderAsync("baker", "default", "bakery/");

@@ -92,7 +92,7 @@ internal sealed partial class ShardProcess : IOccurrence, ITickSource, IRaftTran
         {
             var to = PeerWith(message.To);
             var parcel = new RaftParcel(to, message);
-            if (message is AppendAccepted && world.AcknowledgementDelay > TimeSpan.Zero)
+            if (message is AppendAccepted && world.AcknowledgementDelay > TimeSpan.Zero && !world.Network.IsCalm)
             {
                 world.Events.After(world.AcknowledgementDelay, () => world.Network.Send(Replica.Endpoint, to.Endpoint, parcel));
             }
