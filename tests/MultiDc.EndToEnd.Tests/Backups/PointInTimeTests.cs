@@ -72,6 +72,12 @@ public sealed class PointInTimeTests(ITestOutputHelper output) : IAsyncLifetime
         Assert.All(Silos, silo => Assert.Empty(LogOf(silo, BucketServer.Secret).Concat(LogOf(silo, "[7263]"))));
         var old = (await bucket.ListChainsAsync("default", default))[0].System;
 
+        // Each point lists the keyspaces of its time. The drill has dropped its copies, perhaps before they had a point of their own.
+        var drillEndedAt = DateTimeOffset.UtcNow;
+        await DoAsync("put", "order/2", "open");
+        await UntilAsync("a point after the drill", async () =>
+            (await bucket.ListLogsAsync("default", default)).SelectMany(static one => one.Points).Any(point => point.At > drillEndedAt));
+
         await local.DoAsync("down");
         await local.DoAsync(up);
         await UntilAsync("a point of the new system", async () => (await bucket.ListLogsAsync("default", default))

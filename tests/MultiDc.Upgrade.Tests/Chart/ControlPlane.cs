@@ -86,11 +86,12 @@ public sealed class ControlPlane : IAsyncLifetime, IDisposable
         (await Api.CoreV1.ListNamespacedPodAsync(space, labelSelector: "app.kubernetes.io/component=silo")).Items;
 
     /// <summary>Reports a pod's state, as a kubelet does.</summary>
-    internal Task ReportAsync(V1Pod pod, string phase, bool isReady, bool hasStarted = true)
+    internal Task ReportAsync(V1Pod pod, string phase, bool isReady, bool hasStarted = true, string? address = null)
     {
         var status = new
         {
             phase,
+            podIP = address,
             conditions = new[] { new { type = "Ready", status = $"{isReady}" } },
             containerStatuses = new[] { new { name = pod.Spec.Containers[0].Name, started = hasStarted } },
         };

@@ -129,14 +129,17 @@ internal sealed class Kubelet(
     private async Task SuperviseAsync(PodSandbox sandbox, RunningProcess process)
     {
         var pod = sandbox.Pod;
-        await plane.ReportAsync(pod, "Running", isReady: false);
+
+        // The API server's proxy, through which the rollout Job asks a silo about its links, needs the pod's address.
+        var address = $"{sandbox.Address}";
+        await plane.ReportAsync(pod, "Running", isReady: false, address: address);
         var probe = ProbeLaterAsync();
         while ((await plane.Api.CoreV1.ReadNamespacedPodAsync(pod.Name(), space)).DeletionTimestamp() is null)
         {
             Assert.False(process.HasExited, $"{pod.Name()} has exited:\n{process.All}");
             if (probe.IsCompleted)
             {
-                await plane.ReportAsync(pod, "Running", await probe);
+                await plane.ReportAsync(pod, "Running", await probe, address: address);
                 probe = ProbeLaterAsync();
             }
 
