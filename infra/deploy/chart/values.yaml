@@ -34,7 +34,7 @@ allowScaleDown: ""
 
 # Whether a ValidatingAdmissionPolicy refuses changes that remove silos or do not fit their volumes. It needs Kubernetes 1.30 and
 # cluster-wide permissions. "auto" includes it only in the output of "helm template", because nothing else can guard "kubectl apply".
-admissionPolicy: auto
+admissionPolicy: false
 
 # A Job that replaces the outdated silos one at a time after each upgrade, rollback or sync.
 rollout:

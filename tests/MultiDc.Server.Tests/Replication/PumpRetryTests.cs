@@ -84,7 +84,7 @@ public sealed class PumpRetryTests : IDisposable
     public void After_a_slow_commit_further_writes_are_refused_but_not_retries_or_those_with_priority()
     {
         var other = group.OpenSession(leader);
-        var large = new string('x', 20_000);
+        var large = new string('x', 40_000);
         HoldCommits();
         _ = Send(Writes.Put(session, 1, "k", large));
         leader.Time.Advance(TimeSpan.FromSeconds(4));

@@ -135,7 +135,7 @@ public sealed partial class ChartTests
         const string Values = $"{SixSilos},image.tag=0.5.0,consul.enabled=true,backup.to=s3://a/b,settings.MultiDc.Backup.Keep=3d";
         await CreateNamespaceOfEditorAsync(Space);
         await plane.RunAsync(
-            "helm", "install", "multidc", await EarlierChartAsync(), "-n", Space, "-f", plane.ZoneValues, "--set", Values, AsEditor);
+            "helm", "install", "multidc", await EarlierChartAsync(), "-n", Space, "-f", EarlierValues(), "--set", Values, AsEditor);
         await ScheduledAsync(Space, 6);
         var before = await TemplatesAsync();
 
@@ -154,11 +154,26 @@ public sealed partial class ChartTests
     }
 
     [EarlierReleaseFact]
+    public async Task Manifests_of_chart_0_5_0_are_updated_with_its_values_and_namespace_permissions()
+    {
+        const string Space = "earlier-rendered";
+        await CreateNamespaceOfEditorAsync(Space);
+        foreach (var chart in new[] { await EarlierChartAsync(), ControlPlane.ChartFolder })
+        {
+            var rendered = await plane.RunAsync(
+                "helm", "template", "multidc", chart, "-n", Space, "-f", EarlierValues(), "--set", SixSilos, "--skip-tests");
+            (await KubectlAsync("apply", Space, [rendered], "--as=editor")).EnsureSuccess();
+        }
+
+        Assert.Equal("2 2 2", await ReplicasAsync(Space));
+    }
+
+    [EarlierReleaseFact]
     public async Task The_admission_policy_also_guards_a_rollback_to_chart_0_5_0()
     {
         const string Space = "policy";
         await plane.CreateNamespaceAsync(Space);
-        await plane.RunAsync("helm", "install", "multidc", await EarlierChartAsync(), "-n", Space, "-f", plane.ZoneValues, "--set", Redis);
+        await plane.RunAsync("helm", "install", "multidc", await EarlierChartAsync(), "-n", Space, "-f", EarlierValues(), "--set", Redis);
         await HelmAsync(Space, "upgrade", $"{SixSilos},admissionPolicy=true");
         await Until.SeenAsync(() => ApplyAsync(Space, Redis, "--dry-run=server"), static result => result.Error.Contains("allowScaleDown"));
         AssertRefused("set allowScaleDown=east", await RollBackAsync(Space));
@@ -230,6 +245,13 @@ public sealed partial class ChartTests
         await Until.SeenAsync(
             () => plane.Tool("kubectl", "auth", "can-i", "create", "statefulsets", "--as=editor", "--namespace", space).RunAsync(),
             static answer => answer.ExitCode == 0);
+    }
+
+    private string EarlierValues()
+    {
+        var path = plane.PathOf("values-0.5.0.yaml");
+        File.WriteAllLines(path, File.ReadLines(plane.ZoneValues).Where(static line => !line.Contains("admissionPolicy")));
+        return path;
     }
 
     private async Task<string> EarlierChartAsync()

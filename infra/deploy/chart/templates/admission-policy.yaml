@@ -4,7 +4,7 @@
 {{- if and (eq $mode "true") (not $isSupported) }}
 {{- fail "admissionPolicy needs Kubernetes 1.30 or later" }}
 {{- end }}
-{{- if or (eq $mode "true") (and (ne $mode "false") $isSupported (not (include "multidc.runsHooks" .))) }}
+{{- if or (eq $mode "true") (and (eq $mode "auto") $isSupported (not (include "multidc.runsHooks" .))) }}
 {{- $name := printf "multidc.%s.%s" .Release.Namespace .Release.Name }}
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
