@@ -84,6 +84,9 @@ internal readonly record struct ReleaseGate(int FirstProtocol)
     /// <summary>Earlier silos drop the purpose of a keyspace when they change the ring.</summary>
     public static ReleaseGate Purposes => new(6);
 
+    /// <summary>Earlier silos cannot apply a batch that grants a lease.</summary>
+    public static ReleaseGate LeasesInBatches => new(6);
+
     /// <summary>Whether one silo has the feature. Null if its protocol is not known.</summary>
     public bool? Admits(int? protocol) => protocol is { } known ? known >= FirstProtocol : null;
 

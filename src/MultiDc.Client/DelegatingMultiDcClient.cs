@@ -31,6 +31,8 @@ public abstract class DelegatingMultiDcClient : IMultiDcClient, IBindableClient
 
     KeyspaceDescriptor? IBindableClient.BoundKeyspace => (Inner as IBindableClient)?.BoundKeyspace;
 
+    bool IBindableClient.GrantsLeasesInBatches => Inner is IBindableClient { GrantsLeasesInBatches: true };
+
     /// <summary>The client that receives the calls.</summary>
     protected IMultiDcClient Inner { get; }
 

@@ -8,6 +8,9 @@ internal interface IBindableClient
     /// <inheritdoc cref="MultiDcClient.BoundKeyspace"/>
     KeyspaceDescriptor? BoundKeyspace { get; }
 
+    /// <summary>True if all known silos can apply a batch with a <see cref="NewLease"/>.</summary>
+    bool GrantsLeasesInBatches { get; }
+
     /// <inheritdoc cref="MultiDcClient.BindToFirstKeyspace"/>
     IMultiDcClient BindToFirstKeyspace();
 }

@@ -173,6 +173,23 @@ public interface IMultiDcClient
         ScanRangeAsync(keyspace, keys, false, timeout, cancellationToken);
 
     /// <summary>
+    /// Scans a state that includes a known write, like a get with <see cref="ReadLevel.AtLeast"/>. The local replica answers if it has
+    /// applied that write, and does not wait for transactions. Otherwise the scan is linearizable. It also is unless the keyspace is
+    /// hashed, and all keys of the interval have the <c>{tag}</c> of the written key.
+    /// </summary>
+    /// <param name="keyspace">The keyspace.</param>
+    /// <param name="keys">Which keys.</param>
+    /// <param name="written">A key of that write.</param>
+    /// <param name="revision">The revision of that write, which must have been within one shard.</param>
+    /// <param name="timeout">The time limit for each page.</param>
+    /// <param name="cancellationToken">Ends the scan.</param>
+    /// <exception cref="MultiDcUnavailableException">A page was not served.</exception>
+    IAsyncEnumerable<KeyValueEntry> ScanSinceAsync(
+        string keyspace, KeyInterval keys, string written, Revision revision, TimeSpan? timeout = null,
+        CancellationToken cancellationToken = default) =>
+        ScanRangeAsync(keyspace, keys, false, timeout, cancellationToken);
+
+    /// <summary>
     /// Counts keys. Values are not transferred, except by silos of release 0.1.0. Each page of each shard is a linearizable read, but the
     /// count is not a snapshot, see <see cref="ScanAsync"/>.
     /// </summary>

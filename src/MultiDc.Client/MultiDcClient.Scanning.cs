@@ -68,6 +68,41 @@ internal sealed partial class MultiDcClient
         }
     }
 
+    public async IAsyncEnumerable<KeyValueEntry> ScanSinceAsync(
+        string keyspace, KeyInterval keys, string written, Revision revision, TimeSpan? timeout,
+        [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var patience = WaitTime.Require(timeout ?? options.DefaultTimeout, nameof(timeout));
+        var request = RequestFor(keys);
+        var key = UnicodeText.ToBytes(written);
+        var descriptor = await FindForScanAsync(keyspace, patience, cancellationToken).ConfigureAwait(false);
+        var entries = OfKeyspaceOrSuccessorAsync<KeyValueEntry>(descriptor, Continue, cancellationToken);
+        await foreach (var entry in entries.ConfigureAwait(false))
+        {
+            yield return entry;
+        }
+
+        IAsyncEnumerable<KeyValueEntry> Continue(KeyspaceDescriptor found, KeyValueEntry? last)
+        {
+            var rest = last is null ? request : request with { After = last.Key };
+            var atLeast = found.Group == descriptor.Group ? FindLocalMinimum(found, request, key, revision) : null;
+            return EntriesAsync(
+                found, rest with { MayBeStale = atLeast is not null }, AllEntries, () => patience, cancellationToken, atLeast);
+        }
+    }
+
+    // Revisions of different shards cannot be compared, and a session may have seen a later one.
+    private WatchToken? FindLocalMinimum(
+        KeyspaceDescriptor descriptor, ScanRequest request, ReadOnlyMemory<byte> written, Revision revision)
+    {
+        var shard = descriptor.ShardOf(written.Span);
+        var isInShard = descriptor.Partitioning == Partitioning.Hash && IsOfOneShard(descriptor, WatchFilter.Prefix(request.Prefix))
+            && descriptor.ShardOf(request.Prefix.Span) == shard;
+        return session is null && isInShard && descriptor.FullPlaces.Any(place => place.Datacenter == links.Local)
+            ? WatchToken.OfShard(descriptor.Group, descriptor.ShardCount, shard.Number, revision)
+            : null;
+    }
+
     /// <summary>The console's scan. It may leave the values out, and take the nearest replicas' states without a majority.</summary>
     internal IAsyncEnumerable<KeyValueEntry> BrowseAsync(
         KeyspaceDescriptor keyspace, ScanRequest request, bool mayBeStale, CancellationToken cancellationToken) => EntriesAsync(

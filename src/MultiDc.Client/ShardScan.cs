@@ -50,8 +50,10 @@ internal sealed class ShardScan(ScanRequest first, Func<ScanRequest, Task<ScanRe
             page = await (ahead ?? ReadNextAsync((int)Math.Clamp(isLong ? CountFitting() : wanted, 1, first.MaxEntries)))
                 .ConfigureAwait(false);
             position = 0;
-            ahead = ++pages >= PagesUntilLong && page.HasMore && isLong && CountFitting() is > 0 and var fitting
-                ? ReadNextAsync(fitting) : null;
+
+            // With many shards the pages are small, and the merge would otherwise wait for each shard's second page in turn.
+            var readsAhead = ++pages >= PagesUntilLong || PageBytes < FullPageBytes;
+            ahead = readsAhead && page.HasMore && isLong && CountFitting() is > 0 and var fitting ? ReadNextAsync(fitting) : null;
 
             // The caller may stop before it needs that page.
             _ = ahead?.ContinueWith(

@@ -57,6 +57,13 @@ public sealed record BatchOperation(
     [Id(3)]
     internal bool SpansShards { get; init; }
 
+    /// <summary>
+    /// The lease that the batch grants if its conditions hold. See <see cref="NewLease"/>. The leader fills it in for the log, and it does
+    /// not travel.
+    /// </summary>
+    [field: NonSerialized]
+    internal GrantLeaseOperation? Grant { get; init; }
+
     /// <summary>All keys of both branches and of the comparisons.</summary>
     public IEnumerable<ReadOnlyMemory<byte>> Keys => If.Select(static c => c.Key).Concat(Then.Concat(Else).Select(static o => o.Key));
 

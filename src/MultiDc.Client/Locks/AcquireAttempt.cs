@@ -13,12 +13,19 @@ internal sealed record WonPlace(Place Place, LeaseId Lease, Revision Token, long
 /// <summary>One caller's attempts to acquire a place.</summary>
 internal sealed class AcquireAttempt(IMultiDcClient client, TimeProvider time, Func<double> jitter, Contest contest, TimeSpan ttl, string owner)
 {
+    private static readonly TimeSpan LookTimeout = TimeSpan.FromMilliseconds(500);
+
     private LeaseId lease;
     private long leaseBegunAt;
     private bool mayHold;
 
     // The place that an attempt with this lease may still get, because its outcome is unknown.
     private int? lostAt;
+
+    // The last batch that was to grant the lease itself, while it is not known to have failed.
+    private Task<WriteResult>? combined;
+    private bool needsSeparateLease;
+    private bool hasLooked;
 
     /// <summary>The client with which it writes. The lease is valid only there.</summary>
     public IMultiDcClient Client => client;
@@ -32,11 +39,20 @@ internal sealed class AcquireAttempt(IMultiDcClient client, TimeProvider time, F
     /// <summary>The revision of the shard at which all places were last seen taken, or an earlier one. 0 if not known.</summary>
     public Revision SeenAt { get; private set; }
 
+    // An invalid time to live gets its explanation from a grant.
+    private bool MayCombine => lease.IsNone && !needsSeparateLease && ttl >= LeaseLimits.MinTtl && ttl <= LeaseLimits.MaxTtl
+        && client is IBindableClient { GrantsLeasesInBatches: true };
+
     /// <returns>Why the outcome is not known. Null if a place was acquired, or others hold all places.</returns>
     public async Task<Rejected?> TryAsync(CancellationToken cancellationToken)
     {
         // A read disturbs others less than a write. So a waiting caller only reads, and has no lease.
         SeenAt = default;
+        if (await LooksFreeAsync(cancellationToken).ConfigureAwait(false))
+        {
+            return await TakeAsync([null], cancellationToken).ConfigureAwait(false);
+        }
+
         var keys = contest.Places.Select(static place => place.Key).Concat(contest.CapacityKey is { } one ? [one] : []);
         var reads = await Task.WhenAll(keys.Select(key => client.GetAsync(contest.Keyspace, key, ReadLevel.Linearizable, null, cancellationToken))).ConfigureAwait(false);
         if (reads.OfType<ReadRejected>().FirstOrDefault() is { } rejected)
@@ -51,19 +67,42 @@ internal sealed class AcquireAttempt(IMultiDcClient client, TimeProvider time, F
             return disagreement;
         }
 
+        return await TakeAsync(seen, cancellationToken).ConfigureAwait(false);
+    }
+
+    // Most locks are free, and the batch checks that again. So the first look needs no round trip to another datacenter.
+    private async Task<bool> LooksFreeAsync(CancellationToken cancellationToken)
+    {
+        var isFirstLook = !hasLooked;
+        hasLooked = true;
+        if (!isFirstLook || contest.CapacityKey is not null || !MayCombine)
+        {
+            return false;
+        }
+
+        var key = contest.Places[0].Key;
+        var read = await client.GetAsync(contest.Keyspace, key, ReadLevel.AtLeast(key, default), LookTimeout, cancellationToken)
+            .ConfigureAwait(false);
+        return read is ReadServed { Entry: null };
+    }
+
+    private async Task<Rejected?> TakeAsync(KeyValueEntry?[] seen, CancellationToken cancellationToken)
+    {
         // Others can take places meanwhile. After as many attempts as there are places, look again.
         var left = contest.Places.Length;
         for (var place = Choose(seen); place is { } chosen && left > 0; left--)
         {
-            if (await PrepareLeaseAsync(chosen, cancellationToken).ConfigureAwait(false) is { } problem)
+            var result = MayCombine ? await WriteCombinedAsync(chosen, cancellationToken).ConfigureAwait(false) : null;
+            if (result is null or Rejected { Reason: RejectionReason.LeaseNotFound })
             {
-                return problem;
+                if (await PrepareLeaseAsync(chosen, cancellationToken).ConfigureAwait(false) is { } problem)
+                {
+                    return problem;
+                }
+
+                result = await WriteWithLeaseAsync(chosen, cancellationToken).ConfigureAwait(false);
             }
 
-            mayHold = true;
-            var renewal = RenewIfOlderAsync(ttl / 4, cancellationToken);
-            var result = await client.WriteAsync(contest.Keyspace, Acquiring(contest.Places[chosen]), null, cancellationToken).ConfigureAwait(false);
-            await renewal.ConfigureAwait(false);
             switch (result)
             {
                 case AppliedBatch { Succeeded: true } batch:
@@ -73,6 +112,7 @@ internal sealed class AcquireAttempt(IMultiDcClient client, TimeProvider time, F
                     return null;
 
                 case AppliedBatch batch:
+                    SeenAt = SeenAt == default ? batch.Revision : SeenAt;
                     seen = [.. batch.Results.Select(static step => step.Entry)];
                     if (OwnAmong(seen) is { } own)
                     {
@@ -96,7 +136,64 @@ internal sealed class AcquireAttempt(IMultiDcClient client, TimeProvider time, F
         return null;
     }
 
+    /// <summary>Gives up whatever the attempts may have acquired.</summary>
     public async Task AbandonAsync()
+    {
+        if (combined is { } last)
+        {
+            combined = null;
+            await ((Task)UndoAsync(last)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        await RevokeAsync().ConfigureAwait(false);
+    }
+
+    private async Task<WriteResult> WriteCombinedAsync(int place, CancellationToken cancellationToken)
+    {
+        // The write continues after a cancellation, because only its result names the lease to revoke.
+        var sentAt = time.GetTimestamp();
+        combined = client.WriteAsync(contest.Keyspace, Acquiring(contest.Places[place], NewLease.Of(ttl)), null, CancellationToken.None);
+        var result = await combined.WaitAsync(cancellationToken).ConfigureAwait(false);
+        if (result is AppliedBatch { Succeeded: true } batch)
+        {
+            lease = new(batch.Revision.Value);
+            leaseBegunAt = sentAt;
+            mayHold = true;
+        }
+
+        // After an unknown outcome, a lease that is known beforehand lets the next attempt recognize and revoke its own write.
+        needsSeparateLease = result is Unknown or Rejected { Reason: RejectionReason.LeaseNotFound };
+        combined = result is Unknown ? combined : null;
+        return result;
+    }
+
+    private async Task<WriteResult> WriteWithLeaseAsync(int place, CancellationToken cancellationToken)
+    {
+        mayHold = true;
+        var renewal = RenewIfOlderAsync(ttl / 4, cancellationToken);
+        var result = await client.WriteAsync(contest.Keyspace, Acquiring(contest.Places[place], lease), null, cancellationToken)
+            .ConfigureAwait(false);
+        await renewal.ConfigureAwait(false);
+        return result;
+    }
+
+    // If this fails, the place is free again when its lease has expired.
+    private async Task UndoAsync(Task<WriteResult> write)
+    {
+        var result = await write.ConfigureAwait(false);
+        if (result is AppliedBatch { Succeeded: true } batch)
+        {
+            lease = new(batch.Revision.Value);
+        }
+        else if (result is Unknown)
+        {
+            await Task.WhenAll(contest.Places.Select(place => client.WriteAsync(
+                contest.Keyspace, BatchOperation.Of([When.ValueEquals(place.Key, owner)], [Do.Delete(place.Key)]), ttl)))
+                .ConfigureAwait(false);
+        }
+    }
+
+    private async Task RevokeAsync()
     {
         if (!lease.IsNone)
         {
@@ -116,9 +213,9 @@ internal sealed class AcquireAttempt(IMultiDcClient client, TimeProvider time, F
 
     // Acquires the place if it is still free, and if all callers use the same number of places. Otherwise the batch returns the current
     // state.
-    private BatchOperation Acquiring(Place place) => BatchOperation.Of(
+    private BatchOperation Acquiring(Place place, LeaseId bound) => BatchOperation.Of(
         contest.CapacityKey is { } key ? [When.Absent(place.Key), When.ValueEquals(key, contest.Capacity)] : [When.Absent(place.Key)],
-        [new PutOperation(Encoding.UTF8.GetBytes(place.Key), Encoding.UTF8.GetBytes(owner)) { Lease = lease }, .. Fencing(place)],
+        [new PutOperation(Encoding.UTF8.GetBytes(place.Key), Encoding.UTF8.GetBytes(owner)) { Lease = bound }, .. Fencing(place)],
         contest.Places.Select(static one => Do.Get(one.Key)));
 
     private WriteOperation[] Fencing(Place place) =>
@@ -148,7 +245,7 @@ internal sealed class AcquireAttempt(IMultiDcClient client, TimeProvider time, F
         // as long as the other one is held.
         if (lease.IsNone || (lostAt is { } lost && lost != place) || (!mayHold && time.GetElapsedTime(leaseBegunAt) > ttl / 3))
         {
-            await AbandonAsync().ConfigureAwait(false);
+            await RevokeAsync().ConfigureAwait(false);
             var sentAt = time.GetTimestamp();
             var granted = await client.GrantLeaseAsync(contest.Keyspace, contest.Places[0].Key, ttl, null, cancellationToken).ConfigureAwait(false);
             if (granted is not Applied applied)

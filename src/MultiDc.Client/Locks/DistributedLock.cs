@@ -75,6 +75,10 @@ public sealed partial class DistributedLock : IHeldLock
     /// </summary>
     public bool IsHeld => !Volatile.Read(ref hasEnded) && SafeTimeOf(Lease.ValidUntil, Lease.Ttl, time) > TimeSpan.Zero;
 
+    /// <summary>How long <see cref="IsHeld"/> stays true if no further renewal succeeds. Zero if the lock is not held.</summary>
+    public TimeSpan TimeLeft =>
+        !Volatile.Read(ref hasEnded) && SafeTimeOf(Lease.ValidUntil, Lease.Ttl, time) is { Ticks: > 0 } left ? left : TimeSpan.Zero;
+
     internal KeptLease Lease { get; }
 
     /// <summary>

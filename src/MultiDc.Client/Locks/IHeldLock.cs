@@ -22,6 +22,9 @@ public interface IHeldLock : IAsyncDisposable
     /// <inheritdoc cref="DistributedLock.IsHeld"/>
     bool IsHeld => !Lost.IsCancellationRequested;
 
+    /// <inheritdoc cref="DistributedLock.TimeLeft"/>
+    TimeSpan TimeLeft => TimeSpan.Zero;
+
     /// <inheritdoc cref="DistributedLock.PutAsync"/>
     Task<WriteResult> PutAsync(string key, string value, TimeSpan? timeout = null, CancellationToken cancellationToken = default);
 

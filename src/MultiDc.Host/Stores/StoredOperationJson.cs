@@ -102,6 +102,11 @@ internal static class StoredOperationJson
                 WriteCompares(json, batch);
                 WriteSteps(json, "then", batch.Then);
                 WriteSteps(json, "else", batch.Else);
+                if (batch.Grant is { } granted)
+                {
+                    WriteBody(json, granted);
+                }
+
                 break;
         }
     }

@@ -34,7 +34,12 @@ internal abstract record StreamRequest
     /// <param name="Source">The tag of the grain.</param>
     /// <param name="After">No entry up to this one is left, so the scan need not pass their tombstones.</param>
     [GenerateSerializer, Immutable, Alias("MultiDc.Streams.Collect")]
-    public sealed record Collect([property: Id(0)] string Source, [property: Id(1)] string? After = null) : StreamRequest;
+    public sealed record Collect([property: Id(0)] string Source, [property: Id(1)] string? After = null) : StreamRequest
+    {
+        /// <summary>The revision of the last write with new entries. Zero if it is not known, or if the sender has release 0.5.0.</summary>
+        [Id(2)]
+        public ulong Revision { get; init; }
+    }
 
     /// <summary>Activates the stream. If silos have come or gone, it also tries its absent subscribers again.</summary>
     [GenerateSerializer, Immutable, Alias("MultiDc.Streams.Wake")]

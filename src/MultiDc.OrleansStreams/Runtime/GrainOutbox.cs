@@ -216,7 +216,7 @@ internal sealed class GrainOutbox(GrainId grain, ulong claim, StreamKeyspace key
             var puts = entries.Select(one => Do.PutBytes(
                 keyspace.Keys.Outbox(one.Stream, Tag) + one.Name, EventValue.Of(new StreamAddress(one.Stream.Text), one.Events)));
             var written = await write(change with { Then = [.. change.Then, .. puts] });
-            entries.ForEach(Notify);
+            entries.ForEach(entry => Notify(entry, written.Revision));
             return written;
         }
         catch (Exception exception)
@@ -225,7 +225,7 @@ internal sealed class GrainOutbox(GrainId grain, ulong claim, StreamKeyspace key
             if (exception is not MultiDcRejectedException)
             {
                 mayCommitOutOfOrder = true;
-                entries.ForEach(Notify);
+                entries.ForEach(entry => Notify(entry, writtenAt: 0));
             }
 
             throw;
@@ -236,7 +236,7 @@ internal sealed class GrainOutbox(GrainId grain, ulong claim, StreamKeyspace key
         }
     }
 
-    private void Notify(Entry entry)
+    private void Notify(Entry entry, ulong writtenAt)
     {
         if (!Notifiers.TryGetValue(entry.Stream, out var notifier))
         {
@@ -248,7 +248,7 @@ internal sealed class GrainOutbox(GrainId grain, ulong claim, StreamKeyspace key
             notifier = Notifiers[entry.Stream] = new(entry.Stream, Tag, entry.Caller, entry.Provider);
         }
 
-        notifier.Add(mayCommitOutOfOrder ? null : entry.Name, entry.Bytes);
+        notifier.Add(mayCommitOutOfOrder ? null : entry.Name, entry.Bytes, writtenAt);
     }
 
     private StreamReply? FindRefusal(Entry entry, StreamEvent added)

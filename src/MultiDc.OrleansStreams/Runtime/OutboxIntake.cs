@@ -8,9 +8,14 @@ namespace MultiDc.OrleansStreams.Runtime;
 /// </summary>
 internal sealed class OutboxIntake(StreamLoop stream)
 {
+    private const int MaxRememberedDeletions = 1024;
+
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
 
     private readonly HashSet<string> open = [];
+
+    // The revision of this activation's last deletion in each outbox. It is later than all deletions whose receipts are forgotten.
+    private readonly Dictionary<string, ulong> deletions = [];
     private TimeSpan retryAt;
     private int waitingForLoad;
     private bool isLoaded;
@@ -41,7 +46,7 @@ internal sealed class OutboxIntake(StreamLoop stream)
 
         try
         {
-            return await MoveAsync(request.Source, request.After);
+            return await MoveAsync(request.Source, request.After, request.Revision);
         }
         catch (Exception exception)
         {
@@ -69,7 +74,7 @@ internal sealed class OutboxIntake(StreamLoop stream)
         }
     }
 
-    private async Task<StreamReply> MoveAsync(string source, string? after)
+    private async Task<StreamReply> MoveAsync(string source, string? after, ulong written)
     {
         // After a failed commit, memory can have the receipt of entries that were never appended.
         if (!stream.IsRunning)
@@ -82,7 +87,7 @@ internal sealed class OutboxIntake(StreamLoop stream)
             await DeleteAsync(left);
         }
 
-        while (await stream.Store.ReadOutboxAsync(source, after) is { Append: { } append } page)
+        while (await stream.Store.ReadOutboxAsync(source, after, FindMinimum(source, written)) is { Append: { } append } page)
         {
             if (await stream.HandleAsync(append) is { IsDone: false } failure)
             {
@@ -100,9 +105,19 @@ internal sealed class OutboxIntake(StreamLoop stream)
         return StreamReply.Done;
     }
 
+    // An older state could lack the new entries, or return deleted ones again.
+    private ulong FindMinimum(string source, ulong written) =>
+        written > 0 && deletions.TryGetValue(source, out var deleted) ? Math.Max(written, deleted) : 0;
+
     private async Task DeleteAsync(OutboxReceipt receipt)
     {
-        await stream.Store.DeleteOutboxAsync(receipt);
+        var revision = await stream.Store.DeleteOutboxAsync(receipt);
+        if (deletions.Count >= MaxRememberedDeletions)
+        {
+            deletions.Clear();
+        }
+
+        deletions[receipt.Source] = revision;
         stream.State.Receipts.Forget(receipt);
     }
 }

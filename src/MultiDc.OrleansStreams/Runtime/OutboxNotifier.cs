@@ -10,6 +10,7 @@ internal sealed class OutboxNotifier(StreamName stream, string source, StreamCal
 
     private readonly Lock gate = new();
     private long bytes;
+    private ulong written;
     private string? newest;
     private string? taken;
     private volatile bool isClosed;
@@ -19,12 +20,15 @@ internal sealed class OutboxNotifier(StreamName stream, string source, StreamCal
 
     /// <param name="entry">The new entry. Null if one with a lower name might commit later.</param>
     /// <param name="size">Its size.</param>
-    public void Add(string? entry, long size)
+    /// <param name="revision">The revision of its write. Zero if that is not known.</param>
+    public void Add(string? entry, long size, ulong revision)
     {
         provider.Metrics.OutboxBytes.Add(size, provider.Tag);
         lock (gate)
         {
             newest = entry;
+            var areAllKnown = revision > 0 && (bytes == 0 || written > 0);
+            written = areAllKnown ? Math.Max(written, revision) : 0;
             bytes += size;
             if (bytes > size)
             {
@@ -43,13 +47,16 @@ internal sealed class OutboxNotifier(StreamName stream, string source, StreamCal
         {
             long announced;
             string? through;
+            ulong revision;
             lock (gate)
             {
                 announced = bytes;
                 through = newest;
+                revision = written;
             }
 
-            var reply = await caller.CallAsync(stream, new StreamRequest.Collect(source, through is null ? null : taken));
+            var request = new StreamRequest.Collect(source, through is null ? null : taken) { Revision = revision };
+            var reply = await caller.CallAsync(stream, request);
             if (reply.IsDone)
             {
                 taken = through;

@@ -31,6 +31,10 @@ internal sealed class StreamKeyspace(IServiceProvider services, MultiDcProviderO
     public IAsyncEnumerable<KeyValueEntry> ScanAsync(KeyInterval keys, CancellationToken cancellationToken = default) =>
         Client.ScanRangeAsync(Name, keys, false, scans.CallTimeout, cancellationToken);
 
+    /// <summary>The local replica answers if it has the given write. Without one, the scan is linearizable.</summary>
+    public IAsyncEnumerable<KeyValueEntry> ScanSinceAsync(KeyInterval keys, string written, ulong revision) =>
+        revision == 0 ? ScanAsync(keys) : Client.ScanSinceAsync(Name, keys, written, new(revision), scans.CallTimeout);
+
     public IAsyncEnumerable<KeyValueEntry> ScanKeysAsync(KeyInterval keys, CancellationToken cancellationToken = default) =>
         Client.ScanWithoutValuesAsync(Name, keys, cancellationToken);
 

@@ -30,7 +30,9 @@ internal sealed class StreamStore(StreamKeyspace keyspace, StreamName stream, ul
     public Task<StoredStream> LoadAsync() => keyspace.InTurnAsync(async () =>
     {
         var stored = new StoredStream(new(stream.Text), []);
-        await foreach (var entry in keyspace.ScanAsync(KeyInterval.OfPrefix(HeadKey)))
+
+        // The claim has ended the writes of all other activations.
+        await foreach (var entry in keyspace.ScanSinceAsync(KeyInterval.OfPrefix(HeadKey), Keys.Claim(tag), claim))
         {
             if (StoredValue.KeyOf(entry) == HeadKey)
             {
@@ -93,13 +95,16 @@ internal sealed class StreamStore(StreamKeyspace keyspace, StreamName stream, ul
     public Task<long> CountParkedAsync(Guid subscription) =>
         keyspace.InTurnAsync(() => keyspace.Client.CountAsync(keyspace.Name, KeyInterval.OfPrefix(Keys.ParkedOf(tag, subscription))));
 
-    public Task<OutboxPage> ReadOutboxAsync(string source, string? after) => keyspace.InTurnAsync(async () =>
+    /// <param name="source">The tag of the grain.</param>
+    /// <param name="after">No entry up to this one is left.</param>
+    /// <param name="atLeast">A revision of the grain's shard that the read must include. Zero for a linearizable read.</param>
+    public Task<OutboxPage> ReadOutboxAsync(string source, string? after, ulong atLeast) => keyspace.InTurnAsync(async () =>
     {
         var prefix = Keys.Outbox(stream, source);
         var entries = new List<string>();
         var events = new List<StreamEvent>();
         var hasMore = false;
-        await foreach (var entry in keyspace.ScanAsync(KeyInterval.Between(prefix + after, prefix + '~')))
+        await foreach (var entry in keyspace.ScanSinceAsync(KeyInterval.Between(prefix + after, prefix + '~'), prefix, atLeast))
         {
             var next = EventValue.EventsOf(entry);
             var isTooLarge = entries.Count > 0 && StreamEvent.SizeOf(events.Concat(next)) > StreamLimits.PageBytes;
@@ -117,10 +122,11 @@ internal sealed class StreamStore(StreamKeyspace keyspace, StreamName stream, ul
     });
 
     /// <summary>This needs no condition, because the entries are in the stream and their keys are never used again.</summary>
-    public Task DeleteOutboxAsync(OutboxReceipt receipt)
+    /// <returns>The revision of the deletion.</returns>
+    public async Task<ulong> DeleteOutboxAsync(OutboxReceipt receipt)
     {
         var prefix = Keys.Outbox(stream, receipt.Source);
-        return keyspace.Queued.BatchAsync(receipt.Entries.Select(entry => Do.Delete(prefix + entry)));
+        return (await keyspace.Queued.BatchAsync(receipt.Entries.Select(entry => Do.Delete(prefix + entry)))).Revision.Value;
     }
 
     // A scan that began before the last deleted record would have to pass all tombstones.

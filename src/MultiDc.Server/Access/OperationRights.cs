@@ -97,7 +97,7 @@ internal static class OperationRights
         KeepAliveOperation { Leases.IsDefault: false } keep => keep.Leases.Take(LeaseLimits.MaxLeasesOfCall),
         PutOperation { Lease.Value: > 0 } put when !KeyExpiry.IsTime(put.Lease) => [put.Lease],
         BatchOperation { Then.IsDefault: false, Else.IsDefault: false } batch => batch.Then.Concat(batch.Else).OfType<PutOperation>()
-            .Where(static put => put.Lease.Value > 0 && !KeyExpiry.IsTime(put.Lease)).Select(static put => put.Lease),
+            .Select(static put => put.Lease).Where(static lease => lease.Value > 0 && !KeyExpiry.IsTime(lease) && !NewLease.Is(lease)),
         _ => [],
     };
 

@@ -9,7 +9,7 @@ namespace MultiDc.Server.Pump;
 /// <list type="bullet">
 /// <item>A request comes, such as a read of its own state. The pump takes none while entries are held back.</item>
 /// <item>A watcher waits, or a caller waits for an index, such as that of a commit offer or a read.</item>
-/// <item>An entry is more than a write of one key. The clocks of leases and of the shard start when an entry is applied.</item>
+/// <item>An entry is neither a plain write nor a plain batch. The clocks of leases and of the shard start when it is applied.</item>
 /// <item>A heartbeat comes, or the time of one has passed. Or the entries are many, or large.</item>
 /// </list>
 /// While the rows of the next entry are read from disk, applying would keep the follower from acknowledging appends. Then the kind and the
@@ -46,7 +46,7 @@ internal sealed class HeldBackApply(
 
         foreach (var entry in append.Entries)
         {
-            if (entry.Index > lastComplexEntry && !(entry.Kind == EntryKind.Command && KeyValueCommandCodec.IsOfOneKey(entry.Payload.Span)))
+            if (entry.Index > lastComplexEntry && !MayWait(entry))
             {
                 lastComplexEntry = entry.Index;
             }
@@ -103,6 +103,9 @@ internal sealed class HeldBackApply(
             wake();
         }
     }
+
+    private static bool MayWait(LogEntry entry) => entry.Kind == EntryKind.Command
+        && (KeyValueCommandCodec.IsOfOneKey(entry.Payload.Span) || KeyValueCommandCodec.IsPlainBatch(entry.Payload.Span));
 
     private bool AwaitsRows()
     {

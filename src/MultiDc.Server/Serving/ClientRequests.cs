@@ -317,13 +317,30 @@ internal sealed class ClientRequests(
             ? paused.Transactions.WaitForSplitAsync(pause, timeout)
             : activation.Running?.LeaderChange.WaitAsync(timeout, isWrite) ?? new(timeout);
 
-    private WriteCommand CommandOf(WriteRequest request, byte[]? ticket) => new(
-        request.Session, request.Sequence,
-        request.Operation is GrantLeaseOperation grant ? owners.WithOwner(grant, address.Shard, ticket) : request.Operation)
+    private WriteCommand CommandOf(WriteRequest request, byte[]? ticket) =>
+        new(request.Session, request.Sequence, WithGrant(request.Operation, ticket))
+        {
+            // Without the clock the write finds no such lease, on silos of every release.
+            ClockMilliseconds =
+                KeyExpiry.IsUsedBy(request.Operation.Content) && ReleaseGate.ShardClocks.Ask(policies.Ring).IsYes ? 0 : null,
+        };
+
+    /// <summary>The operation as a leader logs it in a system without permissions or earlier silos.</summary>
+    public static WriteOperation WithGrant(WriteOperation operation) =>
+        NewLease.FindGrant(operation) is { } grant ? (BatchOperation)operation with { Grant = grant } : operation;
+
+    private WriteOperation WithGrant(WriteOperation operation, byte[]? ticket)
     {
-        // Without the clock the write finds no such lease, on silos of every release.
-        ClockMilliseconds = KeyExpiry.IsUsedBy(request.Operation.Content) && ReleaseGate.ShardClocks.Ask(policies.Ring).IsYes ? 0 : null,
-    };
+        if (operation is GrantLeaseOperation grant)
+        {
+            return owners.WithOwner(grant, address.Shard, ticket);
+        }
+
+        // Without the grant the batch finds no such lease, on silos of every release.
+        return NewLease.FindGrant(operation) is { } asked && ReleaseGate.LeasesInBatches.Ask(policies.Ring).IsYes
+            ? (BatchOperation)operation with { Grant = owners.WithOwner(asked, address.Shard, ticket) }
+            : operation;
+    }
 
     // Clients up to release 0.3.0 do not mark their renewals.
     private static bool HasPriority(WriteRequest request) => request.HasPriority || request.Operation is KeepAliveOperation;

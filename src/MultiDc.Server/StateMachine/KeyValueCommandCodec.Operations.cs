@@ -17,6 +17,7 @@ namespace MultiDc.Server.StateMachine;
 /// revocation      the lease (8)
 /// fence           the guard's name, with its length
 /// batch           the comparisons, the operations of both branches; each list begins with its length (4)
+/// batch, lease    a batch, and then its grant as in a batch
 /// </code>
 /// A comparison is key, target (1), relation (1), value, number (8). An operation in a batch is its kind (1), and then the same as in a
 /// command.
@@ -32,7 +33,7 @@ internal static partial class KeyValueCommandCodec
         AddOperation => Kind.Add,
         AppendOperation => Kind.Append,
         MaxOperation => Kind.Max,
-        BatchOperation => Kind.Batch,
+        BatchOperation batch => batch.Grant is null ? Kind.Batch : Kind.BatchWithLease,
         GetOperation => Kind.Get,
         ForgetGuardOperation => Kind.ForgetGuard,
         GrantLeaseOperation grant => grant.Owner is null ? Kind.GrantLease : Kind.GrantOwnedLease,
@@ -123,6 +124,12 @@ internal static partial class KeyValueCommandCodec
 
                 WriteSteps(writer, batch.Then);
                 WriteSteps(writer, batch.Else);
+                if (batch.Grant is { } granted)
+                {
+                    writer.WriteByte((byte)KindOf(granted));
+                    WriteOperation(writer, granted);
+                }
+
                 break;
         }
     }
@@ -149,6 +156,8 @@ internal static partial class KeyValueCommandCodec
             Kind.Append => new AppendOperation(key, FieldBytes.ReadPresentBytes(ref rest, "the value of an append")),
             Kind.Max => new MaxOperation(key, (long)FieldBytes.ReadUInt64(ref rest)),
             Kind.Batch => new BatchOperation(key, ReadCompares(ref rest), ReadSteps(ref rest), ReadSteps(ref rest)),
+            Kind.BatchWithLease =>
+                new BatchOperation(key, ReadCompares(ref rest), ReadSteps(ref rest), ReadSteps(ref rest)) { Grant = ReadGrant(ref rest) },
             Kind.Get => new GetOperation(key),
             Kind.ForgetGuard => new ForgetGuardOperation(key),
             Kind.PutWithLease => PutWithLease(FieldBytes.ReadUInt64(ref rest), FieldBytes.ReadPresentBytes(ref rest, "the value of a put")),
@@ -163,6 +172,14 @@ internal static partial class KeyValueCommandCodec
 
         PutOperation PutWithLease(ulong lease, ReadOnlyMemory<byte> value) =>
             lease == 0 ? throw new FormatException("a put with no lease") : new(key, value) { Lease = new(lease) };
+    }
+
+    private static GrantLeaseOperation ReadGrant(ref ReadOnlyMemory<byte> rest)
+    {
+        var kind = (Kind)FieldBytes.ReadByte(ref rest);
+        return kind is Kind.GrantLease or Kind.GrantOwnedLease
+            ? (GrantLeaseOperation)ReadOperation(kind, ref rest)
+            : throw new FormatException($"a batch's grant of kind {(byte)kind}");
     }
 
     private static TimeSpan ReadTtl(ref ReadOnlyMemory<byte> rest) => FieldBytes.ReadUInt64(ref rest) is var milliseconds && milliseconds <= LeaseLimits.MaxTtl.TotalMilliseconds

@@ -68,10 +68,16 @@ internal static partial class KeyValueCommandCodec
 
         // Since release 0.4.0. Not a write of a session.
         Split = 26,
+
+        // Since release 0.6.0.
+        BatchWithLease = 27,
     }
 
     /// <summary>True if the command writes one key, and has neither a lease nor a time to live.</summary>
     public static bool IsOfOneKey(ReadOnlySpan<byte> payload) => payload is [_, >= (byte)Kind.Put and <= (byte)Kind.Max, ..];
+
+    /// <summary>True if the command is a batch that neither grants a lease nor has a time to live.</summary>
+    public static bool IsPlainBatch(ReadOnlySpan<byte> payload) => payload is [_, (byte)Kind.Batch, ..];
 
     /// <summary>True if the command has a <see cref="KeyValueCommand.ClockMilliseconds"/>.</summary>
     public static bool HasClock(ReadOnlySpan<byte> payload) =>

@@ -54,7 +54,22 @@ internal sealed partial class KeyValueStateMachine
         leasesLoaded = true;
     }
 
+    private static LeaseRecord RecordOf(GrantLeaseOperation grant, LogIndex index) =>
+        new((ulong)grant.Ttl.TotalMilliseconds, index, 0, grant.Owner?.Name);
+
     private Verdict Grant(LogIndex index, GrantLeaseOperation grant)
+    {
+        if (RefusalOf(grant) is { } full)
+        {
+            return full;
+        }
+
+        CountLease(grant.Owner?.Name, 1);
+        Renew(new(index.Value), RecordOf(grant, index));
+        return SessionOutcome.Applied;
+    }
+
+    private SessionOutcome? RefusalOf(GrantLeaseOperation grant)
     {
         // A limited user gets at most half of what the others leave. So the next user always finds room.
         var free = LeaseLimits.MaxLeasesOfShard - leaseCount;
@@ -63,9 +78,7 @@ internal sealed partial class KeyValueStateMachine
             return Meet(SessionOutcome.LimitReached, free <= 0 ? LimitTexts.Leases : LimitTexts.LeasesOfUser);
         }
 
-        CountLease(grant.Owner?.Name, 1);
-        Renew(new(index.Value), new((ulong)grant.Ttl.TotalMilliseconds, index, 0, grant.Owner?.Name));
-        return SessionOutcome.Applied;
+        return null;
     }
 
     private void CountLease(string? owner, int change)

@@ -89,9 +89,22 @@ internal sealed partial class KeyValueStateMachine
                 : compare.HoldsOf(await EntryAsync(compare.Key)));
         }
 
+        var grant = succeeded ? operation.Grant : null;
+        if (grant is not null && RefusalOf(grant) is { } full)
+        {
+            return full;
+        }
+
         try
         {
             var steps = succeeded ? operation.Then : operation.Else;
+            var lease = new LeaseId(index.Value);
+            if (grant is not null)
+            {
+                batch[StateRows.LeaseKey(lease)] = StateRows.Encode(RecordOf(grant, index));
+                steps = BindToNewLease(steps, lease);
+            }
+
             var results = ImmutableArray.CreateBuilder<StepResult>(steps.Length);
             foreach (var step in steps)
             {
@@ -125,6 +138,11 @@ internal sealed partial class KeyValueStateMachine
             }
 
             guardCount += newGuards;
+            if (grant is not null)
+            {
+                CountLease(grant.Owner?.Name, 1);
+                leaseChanges.Add(new(lease, RecordOf(grant, index)));
+            }
 
             return new(SessionOutcome.Applied, answer, answerBytes);
         }
@@ -135,6 +153,9 @@ internal sealed partial class KeyValueStateMachine
             deletedByPrefixes = default;
         }
     }
+
+    private static ImmutableArray<WriteOperation> BindToNewLease(ImmutableArray<WriteOperation> steps, LeaseId lease) =>
+        [.. steps.Select(step => step is PutOperation put && NewLease.Is(put.Lease) ? put with { Lease = lease } : step)];
 
     private async ValueTask<(SessionOutcome Outcome, StepResult Result)> ApplyOneAsync(
         LogIndex index, WriteOperation operation, Dictionary<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>?> changes)

@@ -91,7 +91,7 @@ internal sealed class MemoryReplica(MemorySystem system, ReplicaAddress address)
             ? new MemoryTransaction(system, keyspace, batch).Commit(request) ?? new Rejected(RejectionReason.UnknownKeyspace, Dropped)
         : ClientRequests.DescribeOverQuota(address.Shard, request.Operation, shard.Bytes, keyspace.MaxShardBytes) is { } full
             ? new Rejected(RejectionReason.QuotaExceeded, full)
-        : shard.Apply(new WriteCommand(request.Session, request.Sequence, request.Operation)).Result;
+        : shard.Apply(new WriteCommand(request.Session, request.Sequence, ClientRequests.WithGrant(request.Operation))).Result;
 
     private ReadResult Read(ReadOnlyMemory<byte> key, ReadLevelKind level) => system.Find(address.Shard)?.Shard.Read<ReadResult>(
         async state => new ReadServed(
