@@ -7,7 +7,8 @@ namespace MultiDc.Routing.Links;
 /// </summary>
 /// <param name="count">The number of gateways.</param>
 /// <param name="time">The clock.</param>
-internal sealed class GatewayChoice(int count, TimeProvider time)
+/// <param name="first">The gateway to begin with. Clients choose it at random, so that they spread over all gateways.</param>
+internal sealed class GatewayChoice(int count, TimeProvider time, int first = 0)
 {
     /// <summary>
     /// After this many calls without an answer, another gateway is used, even if other calls are answered.
@@ -20,8 +21,13 @@ internal sealed class GatewayChoice(int count, TimeProvider time)
     /// <summary>For this time after a change, unanswered calls may still belong to the previous gateway.</summary>
     private static readonly TimeSpan LeftOver = TimeSpan.FromSeconds(5);
 
+    private static readonly TimeSpan ConnectingTime = TimeSpan.FromSeconds(10);
+
     private readonly Lock gate = new();
-    private volatile int current;
+    private readonly long createdAt = time.GetTimestamp();
+    private readonly int firstChoice = first;
+    private volatile bool hasFirstAnswered;
+    private volatile int current = first;
     private int unanswered;
     private long? lateAt;
     private long changedAt = time.GetTimestamp();
@@ -32,8 +38,16 @@ internal sealed class GatewayChoice(int count, TimeProvider time)
         var chosen = current;
         if (!isUp(chosen))
         {
+            var isConnecting = IsConnecting(chosen);
             chosen = Next(chosen, isUp) ?? (wasReached(chosen) ? null : Next(chosen, wasReached)) ?? chosen;
-            current = chosen;
+            if (!isConnecting)
+            {
+                current = chosen;
+            }
+        }
+        else if (!hasFirstAnswered)
+        {
+            hasFirstAnswered = true;
         }
 
         return chosen;
@@ -42,7 +56,7 @@ internal sealed class GatewayChoice(int count, TimeProvider time)
     /// <summary>The same, but it also leaves a gateway that keeps stalling for one that does not.</summary>
     public int Choose(Func<int, bool> isUp, Func<int, bool> wasReached, Func<int, bool> isUpAndSteady)
     {
-        if (count > 1 && !isUpAndSteady(current) && Next(current, isUpAndSteady) is { } steady)
+        if (count > 1 && !isUpAndSteady(current) && !IsConnecting(current) && Next(current, isUpAndSteady) is { } steady)
         {
             current = steady;
         }
@@ -81,6 +95,9 @@ internal sealed class GatewayChoice(int count, TimeProvider time)
             return true;
         }
     }
+
+    // Connections open in the order of the list. Without this wait, all clients would settle on the first gateway.
+    private bool IsConnecting(int gateway) => !hasFirstAnswered && gateway == firstChoice && time.GetElapsedTime(createdAt) < ConnectingTime;
 
     private int? Next(int from, Func<int, bool> holds)
     {

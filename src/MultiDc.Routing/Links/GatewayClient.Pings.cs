@@ -51,6 +51,11 @@ internal sealed partial class GatewayClient
             }
             catch (Exception exception) when (!stopping.IsCancellationRequested)
             {
+                if (isUp && exception is TimeoutException)
+                {
+                    silence.NoteTimeout(Distance);
+                }
+
                 isUp = false;
                 if (closed.IsCancellationRequested && !wasClosed)
                 {

@@ -28,6 +28,15 @@ internal sealed class LinkStalls
     /// <summary>True if the link has stalled twice recently, or has just come back from a long silence.</summary>
     public bool IsUnsteady(TimeSpan now) => now.Ticks < Volatile.Read(ref unsteadyUntilTicks);
 
+    /// <summary>A link that has answered until now has fallen silent. Its neighbors to the same datacenter probably have too.</summary>
+    public void NoteTimeout(TimeSpan? usual, TimeSpan now)
+    {
+        if (usual is not null && !BulkLimits.IsNear(usual) && !IsUnsteady(now + Probation))
+        {
+            Volatile.Write(ref unsteadyUntilTicks, (now + Probation).Ticks);
+        }
+    }
+
     /// <param name="silence">How long the link was silent after a ping.</param>
     /// <param name="usual">Its usual round trip. Within one site, a stall comes from a busy process, which no other route avoids.</param>
     /// <param name="now">The time.</param>

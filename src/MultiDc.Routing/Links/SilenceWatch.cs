@@ -49,6 +49,15 @@ internal sealed class SilenceWatch(TimeProvider time)
         }
     }
 
+    /// <inheritdoc cref="LinkStalls.NoteTimeout"/>
+    public void NoteTimeout(TimeSpan? usual)
+    {
+        lock (gate)
+        {
+            stalls.NoteTimeout(usual, Now);
+        }
+    }
+
     /// <param name="usual">The usual round trip.</param>
     public void NoteAnswer(TimeSpan? usual)
     {

@@ -53,6 +53,11 @@ internal sealed class ModelGateway
             silence.NotePing();
             var ping = Connection.CallAsync(0, () => Task.FromResult(Silo.Describe())).WaitAsync(Connection.Lost);
             await WaitWhileBytesArriveAsync(ping);
+            if (IsUp && !ping.IsCompleted)
+            {
+                silence.NoteTimeout(Distance);
+            }
+
             if (IsUp != ping.IsCompletedSuccessfully)
             {
                 IsUp = !IsUp;
