@@ -148,6 +148,8 @@ public static class MultiDcApplicationExtensions
         ConfigureFirst<MultiDcGlobalGrainOptions>(services, options =>
         {
             options.AllApplicationGrains = settings.Options.AllApplicationGrains;
+            options.FollowCallers = settings.Options.FollowCallers;
+            options.FollowCallersOfStoredGrains = true;
             options.LeaseTime = settings.Options.LeaseTime ?? options.LeaseTime;
         });
         services.AddSingleton<IPostConfigureOptions<MultiDcGlobalGrainOptions>, RelayDefaults>();

@@ -26,6 +26,12 @@ public sealed class MultiDcApplicationOptions
     /// </summary>
     public string StreamProvider { get; set; } = "events";
 
+    /// <summary>
+    /// Whether grains and streams move to the cluster that makes nearly all their calls. Default: only streams and grains with stored
+    /// state do.
+    /// </summary>
+    public bool? FollowCallers { get; set; }
+
     /// <summary>How long a lost silo keeps its grains before they fail over, from 1 s to 1 day. Default: 5 s.</summary>
     public TimeSpan? LeaseTime { get; set; }
 

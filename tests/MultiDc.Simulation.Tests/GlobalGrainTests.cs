@@ -30,7 +30,7 @@ public sealed class GlobalGrainTests(ITestOutputHelper output)
         [
             .. Enum.GetNames<GrainFault>(),
             .. Enum.GetNames<Partition>(),
-            "Detour", "GrainHangs", "Relapse", "RestartWhileUnreachable",
+            "Detour", "GrainHangs", "Relapse", "RestartWhileUnreachable", "CacheHit", "Renew", "Revoke", "Followed",
             "ActivationFailed", "CallFromDeactivation", "Drained", "GlobalGrainOutcomeUnknownException", "GlobalGrainUnavailableException",
             "LastWrite", "LateWriteLanded", "LateWriteRefused", "LeaseExpired", "Migrated",
             "MigrationRefused", "MigrationStayed", "NestedCall", "NotOwnerException", "OffConflictException", "OneWaySent", "Opened",

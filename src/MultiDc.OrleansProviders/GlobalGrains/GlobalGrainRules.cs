@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
@@ -9,6 +10,7 @@ using MultiDc.OrleansProviders.OrleansInternals;
 using MultiDc.OrleansProviders.Reminders;
 using Orleans.Concurrency;
 using Orleans.Metadata;
+using Orleans.Placement;
 using Orleans.Storage;
 
 namespace MultiDc.OrleansProviders.GlobalGrains;
@@ -26,6 +28,7 @@ internal sealed class GlobalGrainRules(IServiceProvider services) : IGlobalGrain
     private readonly IClusterManifestProvider manifests = services.GetRequiredService<IClusterManifestProvider>();
     private readonly string cluster = services.GetRequiredService<ILocalSiloDetails>().ClusterId;
     private readonly DeclaredStates states = new(services);
+    private readonly ConcurrentDictionary<Type, bool> following = new();
 
     /// <summary>Why this silo must not start.</summary>
     public IEnumerable<string> FindProblems()
@@ -40,11 +43,26 @@ internal sealed class GlobalGrainRules(IServiceProvider services) : IGlobalGrain
             yield return $"Orleans' ClusterId is too long. Use at most {MaxClusterBytes} letters and digits of ASCII.";
         }
 
+        if (options.CachedReadBytes < 0)
+        {
+            yield return $"CachedReadBytes is {options.CachedReadBytes}. Use a positive number of bytes, or 0 to cache nothing.";
+        }
+
         foreach (var problem in FindClassProblems(stopsStart: true))
         {
             yield return problem;
         }
+
+        foreach (var grain in manifests.LocalGrainManifest.Grains.Keys.Select(ClassOf))
+        {
+            if (GrainMethods.FindProblem(grain, HasTransactions(grain)) is { } problem)
+            {
+                yield return $"The grain class {grain} {problem}";
+            }
+        }
     }
+
+    public bool FollowsCallers(Type grainClass) => following.GetOrAdd(grainClass, static (type, self) => self.MayFollow(type), this);
 
     /// <summary>Why the classes that release 0.4.0 skipped cannot be global. The silo started with them then, so it still does.</summary>
     public IEnumerable<string> FindProblemsOfSkippedClasses() => FindClassProblems(stopsStart: false);
@@ -116,6 +134,18 @@ internal sealed class GlobalGrainRules(IServiceProvider services) : IGlobalGrain
         grain.GetConstructors().SelectMany(static one => one.GetParameters()).Select(static parameter => parameter.ParameterType);
 
     private static bool HasTransactions(Type grain) => ParametersOf(grain).Any(OrleansTypes.IsOfTransactions);
+
+    // Streams are immovable only for Orleans, which would migrate them with their memory.
+    private bool MayFollow(Type grain)
+    {
+        var isStream = states.AllClasses.GetValueOrDefault(StreamGrains.Type) == grain;
+        if (!isStream && grain.IsDefined(typeof(ImmovableAttribute), inherit: true))
+        {
+            return false;
+        }
+
+        return options.FollowCallers ?? (options.FollowCallersOfStoredGrains && (isStream || states.Of(grain).Length > 0));
+    }
 
     private Type ClassOf(GrainType type) => states.AllClasses[type];
 

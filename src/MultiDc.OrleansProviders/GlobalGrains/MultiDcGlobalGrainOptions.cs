@@ -42,6 +42,28 @@ public sealed class MultiDcGlobalGrainOptions : MultiDcProviderOptions
     /// </summary>
     public bool AvoidUnreachableSilos { get; set; } = true;
 
+    /// <summary>
+    /// Whether a grain or stream moves to another cluster that has made at least 20 calls, and 90% of all calls, for ten seconds. A move
+    /// deactivates the grain, which loses its timers and unsaved memory. Grains with a <see cref="Home"/>, and classes with Orleans'
+    /// <c>[Immovable]</c>, stay. Default: false, but with <c>UseMultiDcApplication</c> true for streams and grains with stored state.
+    /// </summary>
+    public bool? FollowCallers { get; set; }
+
+    /// <summary>
+    /// The memory for the results of <see cref="CachedReadAttribute"/> methods in this silo, of which one grain may use a sixteenth.
+    /// 0 turns caching off. Default: 64 MiB.
+    /// </summary>
+    public long CachedReadBytes { get; set; } = 64 << 20;
+
+    /// <summary>
+    /// For tests: also sends each cached read to its grain, and throws <see cref="InvalidOperationException"/> if the cached result is
+    /// wrong. That finds methods which break the rules of <see cref="CachedReadAttribute"/>. Default: false, but true in the testing host.
+    /// </summary>
+    public bool CheckCachedReads { get; set; }
+
+    /// <summary>The default of <see cref="FollowCallers"/> for streams and grains with stored state.</summary>
+    internal bool FollowCallersOfStoredGrains { get; set; }
+
     /// <summary>How long an unreachable silo must be reachable again before it owns grains.</summary>
     internal TimeSpan Probation { get; set; } = TimeSpan.FromSeconds(30);
 

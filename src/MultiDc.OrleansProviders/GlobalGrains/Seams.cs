@@ -1,6 +1,7 @@
 using MultiDc.OrleansProviders.GlobalGrains.Core;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
 using MultiDc.OrleansProviders.GlobalGrains.Relay;
+using Orleans.Serialization.Invocation;
 
 namespace MultiDc.OrleansProviders.GlobalGrains;
 
@@ -41,6 +42,18 @@ internal interface IGlobalGrainRules
     string? FindObjection(ApplicationView view);
 
     IEnumerable<string> FindProblemsOfSkippedClasses();
+
+    bool FollowsCallers(Type grainClass);
+}
+
+/// <summary>See <see cref="Caching.ReadCodec"/>.</summary>
+internal interface IReadCodec
+{
+    byte[] KeyOf(RelayedCall call);
+
+    byte[] Write(Response response);
+
+    Response Read(byte[] result);
 }
 
 /// <summary>True if the activation was asked to migrate. Only Orleans' internals tell.</summary>

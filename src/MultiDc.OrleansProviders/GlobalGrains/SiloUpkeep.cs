@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using MultiDc.Client.Locks;
+using MultiDc.OrleansProviders.GlobalGrains.Caching;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
 using MultiDc.OrleansProviders.GlobalGrains.Relay;
@@ -128,6 +129,9 @@ internal sealed partial class SiloUpkeep(
         {
             await ended.CancelAsync();
             Drop(isLoss: !stop.IsCancellationRequested);
+
+            // The lease is released next, and the successors do not know this silo's readers.
+            await services.GetRequiredService<ReadPermits>().RevokeAllAsync(static _ => true);
         }
 
         // The silo gives up a valid lease. Its grains get as long to stop as they do before a default lease expires.

@@ -3,6 +3,8 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using MultiDc.OrleansProviders;
 using MultiDc.OrleansProviders.GlobalGrains;
+using MultiDc.OrleansProviders.GlobalGrains.Caching;
+using MultiDc.OrleansProviders.GlobalGrains.Following;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
 using MultiDc.OrleansProviders.GlobalGrains.Relay;
@@ -87,6 +89,7 @@ public static class MultiDcGlobalGrainExtensions
             .AddSingleton<LocalSilo>().AddSingleton<GlobalActivations>().AddSingleton<OwnerHints>().AddSingleton<Claims>()
             .AddSingleton<ActivationGuard>().AddSingleton<CallRouter>().AddSingleton<CallReceiver>().AddSingleton<StaleAddresses>()
             .AddSingleton<RelayIdentity>().AddSingleton<RelayLinks>().AddSingleton<RelayListener>().AddSingleton<LinkMonitor>()
+            .AddSingleton<ReadCache>().AddSingleton<ReadPermits>().AddSingleton<IReadCodec, ReadCodec>().AddSingleton<GrainMover>()
             .AddSingleton<IClusterDelivery>(static provider => provider.GetRequiredService<ClusterDelivery>())
             .AddSingleton<IRelayLinks>(static provider => provider.GetRequiredService<RelayLinks>())
             .AddSingleton<IRelayListener>(static provider => provider.GetRequiredService<RelayListener>())

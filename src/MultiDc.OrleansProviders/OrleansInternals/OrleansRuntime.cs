@@ -14,6 +14,9 @@ internal static class OrleansRuntime
     /// <summary>Startup tasks subscribe to the silo's lifecycle under the name of this type.</summary>
     public static readonly NamedType StartupTask = Package.Declare("Orleans.Hosting.SiloBuilderStartupExtensions+StartupTask");
 
+    /// <summary>The ticks of grain timers pass the incoming call filters as calls of this interface.</summary>
+    public static readonly NamedType TimerInvoker = Package.Declare("Orleans.Runtime.IGrainTimerInvoker");
+
     public static readonly NamedType Message = Core.Declare("Orleans.Runtime.Message");
     public static readonly NamedMember MessageTarget = Message.Value<GrainId>("TargetGrain");
 

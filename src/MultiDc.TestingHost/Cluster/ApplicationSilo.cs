@@ -43,7 +43,10 @@ internal sealed class ApplicationSilo(MultiDcTestCluster cluster, string applica
                 .Configure<GrainDirectoryOptions>(static directory => directory.CacheSize = 8_000)
                 .AddMultiDcGrainStorageAsDefault()
                 .UseMultiDcGlobalGrains(options =>
-                    options.Reaches = other => !faults.IsUnavailable && !cluster.Network.IsCut(new(datacenter), new(other)));
+                {
+                    options.Reaches = other => !faults.IsUnavailable && !cluster.Network.IsCut(new(datacenter), new(other));
+                    options.CheckCachedReads = true;
+                });
             configure?.Invoke(silo);
         });
         host = builder.Build();

@@ -20,7 +20,7 @@ internal sealed class GrainOperator(GrainWorld world)
         {
             if (plan.HasDrains && (!plan.HasSwitches || world.Random.OneIn(2)))
             {
-                await (Settings.Drained is [] ? DrainAsync() : OpenAsync());
+                await (Settings.Drained is [] ? DrainAsync(world.Random.Pick(world.Clusters)) : OpenAsync());
             }
             else if (plan.HasSwitches)
             {
@@ -37,16 +37,15 @@ internal sealed class GrainOperator(GrainWorld world)
         }
     }
 
-    private async Task DrainAsync()
+    public async Task DrainAsync(ModelCluster cluster)
     {
-        var cluster = world.Random.Pick(world.Clusters);
         if (await TryAsync("Drained", orders.DrainAsync(cluster.Name, CancellationToken.None)))
         {
             world.Ledger.Drained = cluster;
         }
     }
 
-    private Task OpenAsync()
+    public Task OpenAsync()
     {
         world.Ledger.Drained = null;
         return TryAsync("Opened", orders.OpenAsync(Settings.Drained[0], CancellationToken.None));

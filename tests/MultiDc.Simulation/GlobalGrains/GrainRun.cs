@@ -26,10 +26,12 @@ internal static class GrainRun
         }
 
         var workload = new GrainWorkload(world);
-        var work = world.Plan.Partition is { } partition
-            ? Task.WhenAll(workload.RunAsync(), new PartitionRun(world, partition).RunAsync())
-            : Task.WhenAll(workload.RunAsync(), new GrainFaults(world).RunAsync(), new GrainOperator(world).RunAsync());
-        await RequireAsync(world, work, "a call, an order or the stop of a silo has not ended");
+        var calls = world.Plan.FollowsCallers ? new FollowRun(world).RunAsync() : workload.RunAsync();
+        var events = world.Plan.Partition is { } partition
+            ? new PartitionRun(world, partition).RunAsync()
+            : Task.WhenAll(new GrainFaults(world).RunAsync(), new GrainOperator(world).RunAsync());
+        await RequireAsync(world, Task.WhenAll(calls, events, world.CachedReads.RunAsync()),
+            "a call, an order or the stop of a silo has not ended");
         await RequireAsync(world, Task.WhenAll(GrainWorld.Grains.Select(workload.WriteFromAllSilosAsync)), "a silo cannot reach a grain");
 
         var limit = world.Now + Patience;
@@ -60,7 +62,7 @@ internal static class GrainRun
 
     private static Task RequireAsync(GrainWorld world, Task work, string otherwise)
     {
-        world.Events.After(Patience, () =>
+        world.Events.After(world.Plan.FollowsCallers ? 3 * Patience : Patience, () =>
         {
             if (!work.IsCompleted)
             {

@@ -9,6 +9,9 @@ internal sealed record GrainRunPlan
     /// <summary>In earlier seeds, every read returns the newest state.</summary>
     private const ulong FirstSeedWithLaggingReplicas = 200_000;
 
+    /// <summary>Earlier seeds have no cached reads, and their grains do not follow their callers.</summary>
+    private const ulong FirstSeedWithCachedReads = 300_000;
+
     /// <summary>The number of silos in each cluster.</summary>
     public required int[] Silos { get; init; }
 
@@ -37,10 +40,15 @@ internal sealed record GrainRunPlan
     /// <summary>If set, the run has this one long fault instead of random ones. See <see cref="PartitionRun"/>.</summary>
     public Partition? Partition { get; init; }
 
+    public bool HasCachedReads { get; init; }
+
+    /// <summary>If true, the calls are those of <see cref="FollowRun"/>.</summary>
+    public bool FollowsCallers { get; init; }
+
     /// <summary>Without faults, the checks also demand that calls succeed and that no state is lost from memory.</summary>
     public bool IsCalm => Faults is [] && Partition is null;
 
-    public TimeSpan Length => TimeSpan.FromSeconds(Faults is [] ? 12 : 20);
+    public TimeSpan Length => TimeSpan.FromSeconds(Faults is [] ? 12 : 20) * (FollowsCallers && !IsCalm ? 2 : 1);
 
     public TimeSpan CallTimeout => TimeSpan.FromSeconds(IsCalm ? 30 : 6);
 
@@ -55,6 +63,15 @@ internal sealed record GrainRunPlan
         if (seed >= FirstSeedWithLaggingReplicas)
         {
             plan = plan with { ReplicaLag = TimeSpan.FromMilliseconds(random.PickOf(30, 300, 3_000, 60_000)) };
+        }
+
+        if (seed >= FirstSeedWithCachedReads)
+        {
+            plan = plan with { HasCachedReads = !random.OneIn(3) };
+            if (random.OneIn(8))
+            {
+                return plan.WithFollowing();
+            }
         }
 
         if (random.OneIn(3))
@@ -74,7 +91,8 @@ internal sealed record GrainRunPlan
     public override string ToString() =>
         $"silos {string.Join('+', Silos)}, faults [{string.Join(' ', Faults)}], homes {Homes}, versions {HasVersions}, "
         + $"drains {HasDrains}, switches {HasSwitches}, migrations {HasMigrations}, latency {Latency.TotalMilliseconds} ms, "
-        + $"monitoring clusters {MonitoringClusters}, partition {Partition}, replica lag {ReplicaLag.TotalMilliseconds} ms";
+        + $"monitoring clusters {MonitoringClusters}, partition {Partition}, replica lag {ReplicaLag.TotalMilliseconds} ms, "
+        + $"cached reads {HasCachedReads}, following {FollowsCallers}";
 
     private static GrainRunPlan DrawWithoutMonitoring(RunRandom random)
     {
@@ -95,6 +113,17 @@ internal sealed record GrainRunPlan
             Latency = TimeSpan.FromMilliseconds(random.PickOf(2, 10, 25)),
         };
     }
+
+    private GrainRunPlan WithFollowing() => this with
+    {
+        FollowsCallers = true,
+        MonitoringClusters = Silos.Length,
+        Homes = Homes.None,
+        HasVersions = HasVersions && !IsCalm,
+        HasDrains = HasDrains && !IsCalm,
+        HasSwitches = HasSwitches && !IsCalm,
+        HasCachedReads = HasCachedReads && !IsCalm,
+    };
 
     private GrainRunPlan WithPartition(Partition partition, RunRandom random)
     {

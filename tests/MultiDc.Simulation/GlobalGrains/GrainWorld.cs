@@ -20,6 +20,7 @@ internal sealed class GrainWorld : ModelWorld
     {
         Plan = GrainRunPlan.Draw(seed, Random.Branch(1));
         Ledger = new(this);
+        CachedReads = new(this);
         Store.LeaseExpired += Ledger.CheckLeases;
         Clusters = [.. Plan.Silos.Select((_, number) => new ModelCluster(this, number))];
     }
@@ -27,6 +28,8 @@ internal sealed class GrainWorld : ModelWorld
     public GrainRunPlan Plan { get; }
 
     public GrainLedger Ledger { get; }
+
+    public CachedReads CachedReads { get; }
 
     public ModelCluster[] Clusters { get; }
 

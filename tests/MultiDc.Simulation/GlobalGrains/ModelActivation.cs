@@ -75,6 +75,15 @@ internal sealed class ModelActivation : IGrainContext
         TakeTurns();
     }
 
+    /// <summary>A timer fires. Its tick passes the call filters, but is never forwarded.</summary>
+    public void Tick()
+    {
+        if (hasActivated && reason is null && running is [] && waiting is [])
+        {
+            ReceiveMessage(new GrainMessage(new(world.NextNumber(), GrainId, GrainMethod.Tick), 0, [], TimeSpan.MaxValue, static _ => { }));
+        }
+    }
+
     public void Rehydrate(IRehydrationContext context) => lifecycle.Rehydrate(context);
 
     public void Activate(Dictionary<string, object>? requestContext, CancellationToken cancellationToken = default) =>
@@ -107,6 +116,7 @@ internal sealed class ModelActivation : IGrainContext
         else if (reason is null)
         {
             hasActivated = true;
+            world.CachedReads.NoteChange(GrainId);
             world.Note("Activated", this);
             settled.SetResult();
             TakeTurns();
@@ -138,7 +148,7 @@ internal sealed class ModelActivation : IGrainContext
     }
 
     private bool MayRun(GrainMessage message) =>
-        message.Request.Method == GrainMethod.Read || running.TrueForAll(static other => other.Request.Method == GrainMethod.Read);
+        message.Request.IsRead || running.TrueForAll(static other => other.Request.IsRead);
 
     private async Task InvokeAsync(GrainMessage message)
     {
@@ -151,7 +161,7 @@ internal sealed class ModelActivation : IGrainContext
             world.Ledger.Answered(this, request);
         }
 
-        message.Answer(failure is null ? Response.FromResult(request.Number) : Response.FromException(failure));
+        message.Answer(failure is null ? Response.FromResult(request.Result ?? request.Number) : Response.FromException(failure));
         running.Remove(message);
         Silo.Clock.Post(TimeSpan.Zero, TakeTurns);
     }

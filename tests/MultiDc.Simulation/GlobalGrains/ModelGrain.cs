@@ -9,7 +9,7 @@ namespace MultiDc.Simulation.GlobalGrains;
 internal sealed class OffConflictException() : InconsistentStateException("another activation has written while the type was off");
 
 /// <summary>The application's grain. Its state lists the calls that have changed it, and is written with an ETag and the fence.</summary>
-internal sealed class ModelGrain : IGrainMigrationParticipant
+internal sealed class ModelGrain : IGrainMigrationParticipant, IModelMethods
 {
     public const string Interface = "IShop";
 
@@ -67,11 +67,14 @@ internal sealed class ModelGrain : IGrainMigrationParticipant
         switch (request.Method)
         {
             case GrainMethod.Write:
-                State += MarkOf(request);
+                Change(request);
                 await SaveAsync();
                 break;
-            case GrainMethod.Buffer:
-                State += MarkOf(request);
+            case GrainMethod.Buffer or GrainMethod.Tick:
+                Change(request);
+                break;
+            case GrainMethod.CachedRead:
+                request.Result = world.CachedReads.ResultOf(Id);
                 break;
             case GrainMethod.CallOther:
                 await CallOtherAsync("NestedCall");
@@ -113,6 +116,17 @@ internal sealed class ModelGrain : IGrainMigrationParticipant
         rehydrationContext.TryGetValue(nameof(saved), out saved);
         rehydrationContext.TryGetValue(nameof(etag), out etag);
         State = saved ?? "";
+    }
+
+    private void Change(ModelRequest request)
+    {
+        State += MarkOf(request);
+
+        // Nobody learns of the changes of a former owner.
+        if (activation.Ownership.IsValid)
+        {
+            world.CachedReads.NoteChange(Id);
+        }
     }
 
     private Task CallOtherAsync(string kind)

@@ -1,5 +1,6 @@
 using MultiDc.OrleansProviders;
 using MultiDc.OrleansProviders.GlobalGrains;
+using MultiDc.OrleansProviders.GlobalGrains.Caching;
 using MultiDc.OrleansProviders.GlobalGrains.Core;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
@@ -59,6 +60,7 @@ internal sealed class ModelLinks(GrainWorld world, ModelSilo silo) : IRelayLinks
 
         var answer = new TaskCompletionSource<Attempt?>();
         var remaining = call.Remaining;
+        var sent = Copy(call);
         Transmit(target, () => world.Watch(AnswerAsync()));
         return await answer.Task.WaitAsync(remaining, silo.Clock)
             ?? throw new GlobalGrainOutcomeUnknownException(call.Target, "the link has ended");
@@ -67,8 +69,9 @@ internal sealed class ModelLinks(GrainWorld world, ModelSilo silo) : IRelayLinks
 
         async Task AnswerAsync()
         {
-            var attempt = await ReceiveAsync(target, kind, Copy(call).Begin(remaining, target.Clock, CancellationToken.None));
-            world.Note(attempt.Response is null ? "RelayRefused" : "Relayed", call.Request, attempt.Refusal);
+            var attempt = await ReceiveAsync(target, kind, sent.Begin(remaining, target.Clock, CancellationToken.None));
+            var kindOfAnswer = call.Step is CacheStep.Renew or CacheStep.Revoke ? $"{call.Step}" : "Relayed";
+            world.Note(attempt.Response is null ? "RelayRefused" : kindOfAnswer, call.Request, attempt.Refusal);
             Transmit(silo, () => answer.SetResult(attempt));
         }
 
@@ -80,7 +83,9 @@ internal sealed class ModelLinks(GrainWorld world, ModelSilo silo) : IRelayLinks
             }
             else
             {
-                to.Clock.Post(world.NextLatency(), arrive);
+                // A large message ahead of this one lets others overtake it, on the link in the opposite direction.
+                var isLate = world.Plan is { HasCachedReads: true, Faults: not [] } && world.Random.OneIn(20);
+                to.Clock.Post(isLate ? world.Random.BetweenMilliseconds(100, 2_500) : world.NextLatency(), arrive);
             }
         }
     }
@@ -94,6 +99,9 @@ internal sealed class ModelLinks(GrainWorld world, ModelSilo silo) : IRelayLinks
         Context = call.Context,
         Version = call.Version,
         Successor = call.Successor,
+        Sender = call.Sender,
+        Step = call.Step,
+        Epoch = call.Epoch,
     };
 
     private ModelSilo SiloOf(SiloRecord record) => world.Silos[int.Parse(record.Relay)];

@@ -20,6 +20,12 @@ internal enum GrainMethod
 
     /// <summary>Calls another grain through a silo that lacks the relay, and passes its exception on.</summary>
     CallWithoutRelay,
+
+    /// <summary>Like <see cref="Read"/>, but callers in other clusters may cache its result.</summary>
+    CachedRead,
+
+    /// <summary>A timer changes the state in memory.</summary>
+    Tick,
 }
 
 /// <summary>One call of the application, and what has become of it.</summary>
@@ -34,6 +40,11 @@ internal class ModelRequest(int number, GrainId target, GrainMethod method) : Re
     public TimeSpan? Timeout { get; init; }
 
     public bool IsOneWay => Options.HasFlag(InvokeMethodOptions.OneWay);
+
+    public bool IsRead => method is GrainMethod.Read or GrainMethod.CachedRead;
+
+    /// <summary>Of a cached read: what the grain has returned, and at the end what its caller has got.</summary>
+    public object? Result { get; set; }
 
     public bool HasRun { get; set; }
 
@@ -53,7 +64,13 @@ internal class ModelRequest(int number, GrainId target, GrainMethod method) : Re
 
     public override string GetActivityName() => GetMethodName();
 
-    public override MethodInfo GetMethod() => throw new NotSupportedException();
+    public override MethodInfo GetMethod() => method switch
+    {
+        GrainMethod.Read => typeof(IModelMethods).GetMethod(nameof(IModelMethods.ReadAsync))!,
+        GrainMethod.CachedRead => typeof(IModelMethods).GetMethod(nameof(IModelMethods.CachedReadAsync))!,
+        GrainMethod.Tick => typeof(IRemindable).GetMethods()[0],
+        _ => typeof(IModelMethods).GetMethod(nameof(IModelMethods.ChangeAsync))!,
+    };
 
     public override object GetTarget() => throw new NotSupportedException();
 

@@ -73,6 +73,8 @@ internal sealed class ModelRuntime(GrainWorld world, ModelSilo silo)
 
     public IEnumerable<string> FindProblemsOfSkippedClasses() => [];
 
+    public bool FollowsCallers(Type grainClass) => world.Plan.FollowsCallers;
+
     public SiloAddress[] GetActiveSilos() => throw new NotSupportedException();
 
     public SiloStatus GetApproximateSiloStatus(SiloAddress siloAddress) => throw new NotSupportedException();

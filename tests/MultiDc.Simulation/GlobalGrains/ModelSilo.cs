@@ -91,7 +91,12 @@ internal sealed class ModelSilo
 
     private async Task FilterAsync(ModelRequest request, GrainId? source)
     {
-        await Filter.Invoke(new FilterContext(request, Version, AfterFilterAsync) { SourceId = source });
+        var call = new FilterContext(request, Version, AfterFilterAsync) { SourceId = source };
+        await Filter.Invoke(call);
+        if (request.Method == GrainMethod.CachedRead)
+        {
+            request.Result = call.Response!.Result;
+        }
 
         Task AfterFilterAsync(FilterContext context)
         {

@@ -6,6 +6,8 @@ using MultiDc.Client;
 using MultiDc.Client.Locks;
 using MultiDc.OrleansProviders;
 using MultiDc.OrleansProviders.GlobalGrains;
+using MultiDc.OrleansProviders.GlobalGrains.Caching;
+using MultiDc.OrleansProviders.GlobalGrains.Following;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
 using MultiDc.OrleansProviders.GlobalGrains.Relay;
@@ -41,7 +43,7 @@ internal static class SiloServices
             .AddSingleton<IClusterMembershipService>(silo.Cluster).AddSingleton<IClusterManifestProvider>(runtime)
             .AddSingleton<ILocalSiloDetails>(runtime).AddSingleton<ISiloStatusOracle>(runtime)
             .AddSingleton<IClusterDelivery>(runtime).AddSingleton<IGlobalGrainRules>(runtime)
-            .AddSingleton<IRelayLinks>(links).AddSingleton<IRelayListener>(links)
+            .AddSingleton<IRelayLinks>(links).AddSingleton<IRelayListener>(links).AddSingleton<IReadCodec, ModelCodec>()
             .AddSingleton<MigrationProbe>(new MigrationProbe(static activation => ((ModelActivation)activation).IsMigrating))
 
             // All that follows is the product's.
@@ -55,6 +57,7 @@ internal static class SiloServices
             .AddSingleton<ApplicationWatch>().AddSingleton<SiloUpkeep>().AddSingleton<SiloWarnings>().AddSingleton<LinkMonitor>()
             .AddSingleton<LocalSilo>().AddSingleton<GlobalActivations>().AddSingleton<OwnerHints>().AddSingleton<Claims>()
             .AddSingleton<ActivationGuard>().AddSingleton<CallRouter>().AddSingleton<CallReceiver>()
+            .AddSingleton<ReadCache>().AddSingleton<ReadPermits>().AddSingleton<GrainMover>()
             .BuildServiceProvider();
     }
 

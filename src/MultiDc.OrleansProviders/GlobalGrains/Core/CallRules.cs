@@ -215,9 +215,11 @@ internal static class CallRules
             var others = ClusterPlacement.FindSilos(state.View, cluster, call.Target, call.Need).Except([self]).ToArray();
             if (others.Length > 0)
             {
+                // Orleans may activate the grain in any silo of that cluster. The next call then finds the claim in the local replica.
                 var chosen = others[random % others.Length];
+                OwnerHint? hint = state.View.Clusters[cluster].Count() == 1 ? new(chosen, IsLocal: false) : null;
                 return state.View.Statuses.ContainsKey(chosen.Id)
-                    ? new Route.Relay(chosen, FrameKind.Call) { Hint = new(chosen, IsLocal: false) }
+                    ? new Route.Relay(chosen, FrameKind.Call) { Hint = hint }
                     : new Route.Hold($"a silo of cluster '{cluster}' has not reported its classes yet");
             }
         }

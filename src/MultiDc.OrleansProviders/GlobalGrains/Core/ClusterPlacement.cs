@@ -11,7 +11,7 @@ internal static class ClusterPlacement
     /// <summary>Prefers the cluster for which the grain is reserved, then its home, and then this one. Null if none can take it.</summary>
     public static string? Choose(SiloState state, GrainId grain, VersionNeed? need = null, string? successor = null)
     {
-        var home = grain.Type == StreamGrains.Type ? null : state.Home?.Invoke(grain);
+        var home = HomeOf(state, grain);
         foreach (var cluster in (ReadOnlySpan<string?>)[successor, home, state.Cluster])
         {
             if (cluster is not null && CanTake(state, cluster, grain, need))
@@ -22,6 +22,8 @@ internal static class ClusterPlacement
 
         return Spread(state, grain, need);
     }
+
+    public static string? HomeOf(SiloState state, GrainId grain) => grain.Type == StreamGrains.Type ? null : state.Home?.Invoke(grain);
 
     public static bool BelongsHere(SiloState state, GrainId grain) => Choose(state, grain) == state.Cluster;
 

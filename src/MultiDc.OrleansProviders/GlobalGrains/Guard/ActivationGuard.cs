@@ -1,14 +1,16 @@
 using Microsoft.Extensions.Logging;
 using MultiDc.Client;
+using MultiDc.OrleansProviders.GlobalGrains.Caching;
 using MultiDc.OrleansProviders.GlobalGrains.Core;
+using MultiDc.OrleansProviders.GlobalGrains.Following;
 using MultiDc.OrleansProviders.OrleansInternals;
 
 namespace MultiDc.OrleansProviders.GlobalGrains.Guard;
 
 /// <summary>Claims a grain before its state is read, checks the lease around each call, and releases the claim at the end.</summary>
 internal sealed partial class ActivationGuard(
-    LocalSilo silo, GlobalActivations activations, Claims claims, OwnerHints hints, MigrationProbe isMigrating, GlobalGrainMetrics metrics,
-    ILogger<ActivationGuard> logger) : IConfigureGrainContext
+    LocalSilo silo, GlobalActivations activations, Claims claims, OwnerHints hints, ReadPermits permits, MigrationProbe isMigrating,
+    GlobalGrainMetrics metrics, ILogger<ActivationGuard> logger) : IConfigureGrainContext
 {
     /// <summary>In the request context: a grain that another cluster has placed here, although this one knows another home.</summary>
     public const string InvitationKey = "multidc.invited";
@@ -39,7 +41,10 @@ internal sealed partial class ActivationGuard(
         }
 
         ownership.EndLoading();
-        var running = call.Invoke();
+        GrainMover.CountCall(ownership, call);
+        var running = ownership.Reads is { } reads && GrainMethods.KindOf(call.Request) is MethodKind.Changing or MethodKind.Tick
+            ? ChangeAsync(call, ownership, reads)
+            : call.Invoke();
         ownership.BeginCall();
         var patience = running.IsCompleted ? default : ownership.PatienceOf(OrleansTypes.IsOfTransactions(call.Request.GetInterfaceType()));
         try
@@ -79,6 +84,10 @@ internal sealed partial class ActivationGuard(
             throw Withhold(ownership);
         }
     }
+
+    private Task ChangeAsync(IIncomingGrainCallContext call, Ownership ownership, ActivationReads reads) =>
+        permits.ChangeAsync(
+            ownership, reads, () => ownership.IsValid ? call.Invoke() : throw new NotOwnerException(ownership.Grain, Ended));
 
     // The answer, or the exception, may come from outdated memory.
     private GlobalGrainOutcomeUnknownException Withhold(Ownership ownership, string why = Ended)
@@ -121,6 +130,7 @@ internal sealed partial class ActivationGuard(
     {
         // It is listed before the checks. So whoever changes their outcome afterwards finds it.
         cancellationToken.ThrowIfCancellationRequested();
+        ownership.Reads = ownership.Context.GrainInstance is { } instance && GrainMethods.HasCachedReads(instance.GetType()) ? new() : null;
         activations.Add(ownership);
         var grain = ownership.Grain;
         if ((ownership.Lease = silo.Lease) is not { } lease)
@@ -160,6 +170,8 @@ internal sealed partial class ActivationGuard(
     {
         ownership.End();
         hints.Forget(ownership.Grain);
+        await permits.RevokeAsync(ownership.Grain);
+        ownership.AreReadsRevoked = true;
         if (!isMigrating(ownership.Context))
         {
             await ReleaseAsync(ownership, cancellationToken);
@@ -189,6 +201,11 @@ internal sealed partial class ActivationGuard(
     {
         await ownership.Context.Deactivated.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         ownership.End();
+        if (!ownership.AreReadsRevoked)
+        {
+            await permits.RevokeAsync(ownership.Grain).ConfigureAwait(false);
+        }
+
         if (ownership is { IsDehydrated: true, Revision: > 0, Lease.IsHeld: true })
         {
             await Task.Delay(MigrationPatience, silo.Time).ConfigureAwait(false);

@@ -13,6 +13,9 @@ internal sealed class CallingGrain : IConfigureGrainTypeComponents
     /// <summary>Null outside global grains, and in background work that has outlived its activation.</summary>
     public static GrainId? Id => Current.Value is { IsValid: true } ownership ? ownership.Grain : null;
 
+    /// <summary>The activation that makes a call, if it is global.</summary>
+    public static Ownership? Of(IOutgoingGrainCallContext call) => call.SourceContext?.GetComponent<Ownership>() ?? Current.Value;
+
     public void Configure(GrainType grainType, GrainProperties properties, GrainTypeSharedContext shared)
     {
         if (shared.GetComponent<IGrainActivator>() is { } inner)

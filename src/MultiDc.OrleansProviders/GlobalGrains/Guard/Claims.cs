@@ -1,4 +1,5 @@
 using MultiDc.Client;
+using MultiDc.OrleansProviders.GlobalGrains.Caching;
 using MultiDc.OrleansProviders.GlobalGrains.Core;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
 using MultiDc.OrleansProviders.Queueing;
@@ -11,7 +12,8 @@ namespace MultiDc.OrleansProviders.GlobalGrains.Guard;
 /// that it names drops such a claim when it is called.
 /// </summary>
 internal sealed class Claims(
-    IServiceProvider services, OwnershipOptions options, ApplicationWatch watch, LocalSilo silo, GlobalActivations activations)
+    IServiceProvider services, OwnershipOptions options, ApplicationWatch watch, LocalSilo silo, GlobalActivations activations,
+    ReadPermits permits)
 {
     private const int MaxAttempts = 8;
     private const int SweptAtOnce = 16;
@@ -62,6 +64,8 @@ internal sealed class Claims(
             return Outdated;
         }
 
+        // Orleans may have given up an earlier activation in this silo, whose claim this one replaces.
+        await permits.RevokeAsync(ownership.Grain);
         for (var attempt = 0; attempt < MaxAttempts && ownership.IsValid; attempt++)
         {
             var result = await connection.Keyspace.BatchAsync(
@@ -83,6 +87,11 @@ internal sealed class Claims(
                 return obstacle;
             }
 
+            if (entry is not null && StoredValue.JsonOf<Claim>(entry).FollowsCallers)
+            {
+                ownership.FollowedAt = silo.Time.GetTimestamp();
+            }
+
             expected = entry?.ModifyRevision.Value ?? 0;
         }
 
@@ -91,7 +100,7 @@ internal sealed class Claims(
 
     /// <summary>Deletes a claim from before its type was turned off. The type cannot be on again while this ownership is valid.</summary>
     public Task DropFormerAsync(Ownership ownership, CancellationToken cancellationToken) =>
-        DropAsync(connection.Keys.Owner(ownership.Grain), _ => ownership.IsValid, cancellationToken);
+        DropAsync(ownership.Grain, _ => ownership.IsValid, cancellationToken);
 
     public Task ReleaseAsync(Ownership ownership, CancellationToken cancellationToken)
     {
@@ -101,13 +110,14 @@ internal sealed class Claims(
             return connection.Keyspace.TryDeleteAsync(key, new(ownership.Revision), CancellationToken.None).WaitAsync(cancellationToken);
         }
 
-        var reserve = Do.PutBytes(key, StoredValue.OfJson(Claim.ReservedFor(successor)), ReservationTime);
+        var reservation = Claim.ReservedFor(successor) with { FollowsCallers = ownership.FollowsCallers };
+        var reserve = Do.PutBytes(key, StoredValue.OfJson(reservation), ReservationTime);
         return connection.Keyspace.BatchAsync([Conditions.Is(key, ownership.Revision)], [reserve], CancellationToken.None)
             .WaitAsync(cancellationToken);
     }
 
-    public Task DropOrphanAsync(GrainId grain, CancellationToken cancellationToken) => DropAsync(
-        connection.Keys.Owner(grain), claim => ClaimRules.IsOrphan(silo.State, claim, activations.Find(grain)?.Id), cancellationToken);
+    public Task DropOrphanAsync(GrainId grain, CancellationToken cancellationToken) =>
+        DropAsync(grain, claim => ClaimRules.IsOrphan(silo.State, claim, activations.Find(grain)?.Id), cancellationToken);
 
     /// <summary>Deletes the claims of silos that are gone.</summary>
     public Task SweepAsync(CancellationToken cancellationToken) => Parallel.ForEachAsync(
@@ -138,10 +148,12 @@ internal sealed class Claims(
         return verdict == ClaimVerdict.LeaveToSuccessor ? $"it is moving to cluster '{found.Successor}'" : null;
     }
 
-    private async Task DropAsync(string key, Func<Claim, bool> isVoid, CancellationToken cancellationToken)
+    private async Task DropAsync(GrainId grain, Func<Claim, bool> isVoid, CancellationToken cancellationToken)
     {
+        var key = connection.Keys.Owner(grain);
         if (await connection.Keyspace.GetEntryAsync(key, cancellationToken) is { } entry && isVoid(StoredValue.JsonOf<Claim>(entry)))
         {
+            await permits.RevokeAsync(grain);
             await connection.Keyspace.TryDeleteAsync(key, entry.ModifyRevision, cancellationToken);
         }
     }

@@ -28,7 +28,7 @@ internal sealed class GlobalActivations(LocalSilo silo, GlobalGrainMetrics metri
     public Presence PresenceOf(GrainId grain) => Find(grain) switch
     {
         null => Presence.Absent,
-        { TakesCalls: true } => Presence.Active,
+        { TakesCalls: true, HoldsNewCalls: false } => Presence.Active,
         _ => Presence.Leaving,
     };
 

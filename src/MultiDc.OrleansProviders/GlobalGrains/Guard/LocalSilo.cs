@@ -29,6 +29,9 @@ internal sealed class SiloLease(SiloRecord record, IHeldLock held)
         }
     }
 
+    /// <inheritdoc cref="IHeldLock.TimeLeft"/>
+    public TimeSpan TimeLeft => IsHeld ? held.TimeLeft : TimeSpan.Zero;
+
     /// <summary>The types that may have a stored claim under this lease, with or without an activation.</summary>
     public IEnumerable<GrainType> ClaimedTypes => claims.Where(static count => count.Value != 0).Select(static count => count.Key);
 

@@ -76,6 +76,18 @@ internal sealed class OpenTransactions(TimeProvider time)
         }
     }
 
+    /// <summary>Ends a pause of this duration early, unless a deactivation has replaced it with another.</summary>
+    public void Reopen(TimeSpan duration)
+    {
+        lock (gate)
+        {
+            if (closedFor == duration)
+            {
+                closedFor = TimeSpan.Zero;
+            }
+        }
+    }
+
     private bool IsIdle()
     {
         lock (gate)

@@ -1,4 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
+using MultiDc.OrleansProviders.GlobalGrains.Caching;
+using MultiDc.OrleansProviders.GlobalGrains.Following;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
 
 namespace MultiDc.OrleansProviders.GlobalGrains.Guard;
@@ -21,6 +23,7 @@ internal sealed class Ownership(IGrainContext context, Guid id, TimeProvider tim
     private volatile bool hasLoaded;
     private volatile bool isLeaving;
     private volatile bool hasEnded;
+    private volatile bool holdsNewCalls;
 
     public IGrainContext Context => context;
 
@@ -47,6 +50,24 @@ internal sealed class Ownership(IGrainContext context, Guid id, TimeProvider tim
 
     /// <summary>The cluster for which it reserves the grain when it ends.</summary>
     public string? Successor { get; set; }
+
+    /// <summary>True if the successor is the cluster of its callers.</summary>
+    public bool FollowsCallers { get; set; }
+
+    /// <summary>The timestamp of its arrival, if the grain has followed its callers here.</summary>
+    public long? FollowedAt { get; set; }
+
+    /// <summary>Null until another cluster calls it, and if its class does not follow callers.</summary>
+    public CallerTally? Callers { get; set; }
+
+    /// <summary>True while new calls wait at their callers, because it is about to move.</summary>
+    public bool HoldsNewCalls { get => holdsNewCalls; set => holdsNewCalls = value; }
+
+    /// <summary>Null unless its class has cached reads.</summary>
+    public ActivationReads? Reads { get; set; }
+
+    /// <summary>True once it has ended, and no other silo can use its cached results.</summary>
+    public bool AreReadsRevoked { get; set; }
 
     /// <summary>Created on first use, because most grains have none.</summary>
     public OpenTransactions Transactions => field ?? Interlocked.CompareExchange(ref field, new(time), null) ?? field;
@@ -101,7 +122,9 @@ internal sealed class Ownership(IGrainContext context, Guid id, TimeProvider tim
     public void OnDehydrate(IDehydrationContext dehydrationContext)
     {
         IsDehydrated = true;
-        dehydrationContext.TryAddValue(MigrationKey, Revision);
+
+        // Without a revision, the new activation is refused.
+        dehydrationContext.TryAddValue(MigrationKey, Reads is null || AreReadsRevoked ? Revision : 0);
     }
 
     public void OnRehydrate(IRehydrationContext rehydrationContext) =>

@@ -68,6 +68,10 @@ internal sealed record Claim(string Silo, Guid Activation)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Successor { get; init; }
 
+    /// <summary>True if the grain is reserved for the cluster of its callers, where it must then stay for a while.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool FollowsCallers { get; init; }
+
     /// <summary>No lease has this id, so silos of release 0.4.0 see an ordinary void claim.</summary>
     public static Claim ReservedFor(string cluster) => new("none", Guid.Empty) { Successor = cluster };
 }

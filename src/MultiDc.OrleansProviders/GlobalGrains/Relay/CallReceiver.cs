@@ -1,7 +1,10 @@
 using System.Diagnostics;
 using MultiDc.Client;
+using MultiDc.OrleansProviders.GlobalGrains.Caching;
 using MultiDc.OrleansProviders.GlobalGrains.Core;
+using MultiDc.OrleansProviders.GlobalGrains.Following;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
+using Orleans.Serialization.Invocation;
 
 namespace MultiDc.OrleansProviders.GlobalGrains.Relay;
 
@@ -10,7 +13,8 @@ namespace MultiDc.OrleansProviders.GlobalGrains.Relay;
 /// for each activation that the guard refuses.
 /// </summary>
 internal sealed class CallReceiver(
-    LocalSilo silo, GlobalTypes types, GlobalActivations activations, Claims claims, IClusterDelivery delivery, ISiloStatusOracle status)
+    LocalSilo silo, GlobalTypes types, GlobalActivations activations, Claims claims, IClusterDelivery delivery, ISiloStatusOracle status,
+    ReadCache cache, ReadPermits permits, GrainMover mover)
 {
     public static UnauthorizedAccessException NotRelayed(GrainId target) =>
         new($"The relay reaches only global grains and observers. {target} is neither in this cluster.");
@@ -18,6 +22,17 @@ internal sealed class CallReceiver(
     public async Task<Attempt> ReceiveAsync(FrameKind kind, RelayedCall call)
     {
         var grain = call.Target;
+        if (call.Step == CacheStep.Revoke)
+        {
+            cache.Revoke(grain);
+            return new(Response.Completed);
+        }
+
+        if (call.Step == CacheStep.Renew)
+        {
+            return new(await permits.RenewAsync(call.Sender ?? "", call.Epoch));
+        }
+
         if (status.CurrentStatus != SiloStatus.Active)
         {
             return Attempt.Refused("its silo starts or stops");
@@ -34,7 +49,17 @@ internal sealed class CallReceiver(
             throw NotRelayed(grain);
         }
 
-        return await FollowAsync(CallRules.Receive(silo.State, grain, kind, activations.PresenceOf(grain), call.Successor), call);
+        var route = CallRules.Receive(silo.State, grain, kind, activations.PresenceOf(grain), call.Successor);
+        if (route is Route.Deliver { IsPlain: false } && activations.Find(grain) is { } ownership)
+        {
+            mover.CountRemoteCall(ownership, call);
+            if (call.Step == CacheStep.Read)
+            {
+                return await permits.ServeAsync(ownership, call, () => FollowAsync(route, call));
+            }
+        }
+
+        return await FollowAsync(route, call);
     }
 
     /// <summary>Carries out a step that stays in this cluster.</summary>

@@ -1,4 +1,5 @@
 using MultiDc.Client;
+using MultiDc.OrleansProviders.GlobalGrains.Caching;
 using MultiDc.OrleansProviders.GlobalGrains.Core;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
@@ -12,7 +13,7 @@ namespace MultiDc.OrleansProviders.GlobalGrains.Relay;
 /// </summary>
 internal sealed class CallRouter(
     LocalSilo silo, GlobalActivations activations, Claims claims, OwnerHints hints, IClusterDelivery delivery, CallReceiver receiver,
-    IRelayLinks links, GlobalGrainMetrics metrics)
+    IRelayLinks links, ReadCache cache, GlobalGrainMetrics metrics)
 {
     public const int MaxOpenCalls = 200_000;
 
@@ -44,7 +45,19 @@ internal sealed class CallRouter(
 
     public void Forget(GrainId grain) => hints.Forget(grain);
 
-    public async Task<Response> RouteAsync(RelayedCall call)
+    public Task<Response> RouteAsync(RelayedCall call)
+    {
+        // A client could have set it.
+        call.Step = CacheStep.None;
+        if (call.Cluster is not null || call.Target.IsClient() || cache.KeyOf(call) is not { } key)
+        {
+            return RouteAsync(call, cacheKey: null);
+        }
+
+        return cache.TryAnswer(call, key, checkedCall => RouteAsync(checkedCall, cacheKey: null)) ?? RouteAsync(call, key);
+    }
+
+    private async Task<Response> RouteAsync(RelayedCall call, byte[]? cacheKey)
     {
         metrics.OpenCalls.Add(1);
         try
@@ -59,7 +72,7 @@ internal sealed class CallRouter(
                 return await CallSubscriberAsync(call, cluster);
             }
 
-            return await (call.Target.IsClient() ? CallObserverAsync(call) : CallGrainAsync(call));
+            return await (call.Target.IsClient() ? CallObserverAsync(call) : CallGrainAsync(call, cacheKey));
         }
         finally
         {
@@ -68,7 +81,7 @@ internal sealed class CallRouter(
         }
     }
 
-    private async Task<Response> CallGrainAsync(RelayedCall call)
+    private async Task<Response> CallGrainAsync(RelayedCall call, byte[]? cacheKey)
     {
         var grain = call.Target;
         var facts = new CallFacts(grain, call.Source, delivery.NeedOf(call));
@@ -84,7 +97,8 @@ internal sealed class CallRouter(
                 route = await LookUpAsync(call, facts, isRetry: number > 0);
             }
 
-            var attempt = await FollowAsync(route, call);
+            call.Sender = silo.Lease?.Record.Id;
+            var attempt = await FollowAsync(route, call, cacheKey);
             if (attempt.Response is { } response)
             {
                 // An activation in this silo needs no hint, and one could outlast it.
@@ -117,8 +131,10 @@ internal sealed class CallRouter(
         }
     }
 
-    private Task<Attempt> FollowAsync(Route route, RelayedCall call) => route switch
+    private Task<Attempt> FollowAsync(Route route, RelayedCall call, byte[]? cacheKey) => route switch
     {
+        Route.Relay relay when cacheKey is not null && relay.Silo.Cluster != silo.State.Cluster =>
+            cache.ReadAsync(relay.Silo, relay.Kind, call, cacheKey),
         Route.Relay relay => SendAsync(relay.Silo, relay.Kind, call),
         Route.HandOver handOver => RequestHandOverAsync(handOver, call),
         Route.Refuse refusal => throw Refuse(call, refusal.Reason),

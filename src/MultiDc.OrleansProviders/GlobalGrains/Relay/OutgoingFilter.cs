@@ -35,6 +35,7 @@ internal sealed partial class OutgoingFilter(IServiceProvider services, Messagin
     public Task Invoke(IOutgoingGrainCallContext context)
     {
         var (target, request) = (context.TargetId, context.Request);
+        CallingGrain.Of(context)?.Reads?.Disturb();
         if (target.IsSystemTarget() || target.IsClient())
         {
             return isSilo && RelayedCall.IsToObserver(target, request) && !Router.IsLocalObserver(target)

@@ -1,3 +1,4 @@
+using MultiDc.OrleansProviders.GlobalGrains.Caching;
 using MultiDc.OrleansProviders.GlobalGrains.Core;
 using Orleans.CodeGeneration;
 using Orleans.Serialization.Invocation;
@@ -41,6 +42,17 @@ internal sealed class RelayedCall
     /// <summary>If set, the call delivers the events of a stream to a grain of this cluster that is not global.</summary>
     [Id(7)]
     public string? Cluster { get; set; }
+
+    /// <summary>The lease id of the silo that has relayed the call. Null from release 0.5.0 and earlier.</summary>
+    [Id(8)]
+    public string? Sender { get; set; }
+
+    [Id(9)]
+    public CacheStep Step { get; set; }
+
+    /// <summary>The permit that a <see cref="CacheStep.Renew"/> extends.</summary>
+    [Id(10)]
+    public long Epoch { get; init; }
 
     [field: NonSerialized]
     public CallSource Source { get; init; }

@@ -1,0 +1,109 @@
+using Microsoft.Extensions.Logging;
+using MultiDc.OrleansProviders.GlobalGrains.Guard;
+using MultiDc.OrleansProviders.GlobalGrains.Relay;
+
+namespace MultiDc.OrleansProviders.GlobalGrains.Following;
+
+/// <summary>
+/// Moves grains to the cluster of their callers. It holds new calls at their callers, and hands a grain over only when it is idle. So no
+/// call fails, and Orleans forwards no queued call to an activation that would be refused.
+/// </summary>
+internal sealed partial class GrainMover(LocalSilo silo, IGlobalGrainRules rules, GlobalGrainMetrics metrics, ILogger<GrainMover> logger)
+{
+    // Other grains that should move get their turn when their calls have been counted again.
+    private const int MovesAtOnce = 512;
+
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan TransactionPause = TimeSpan.FromSeconds(6);
+    private static readonly TimeSpan DeactivationTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan PollPause = TimeSpan.FromMilliseconds(10);
+
+    private readonly long beganAt = silo.Time.GetTimestamp();
+    private int moves;
+
+    /// <summary>Counts a call from anywhere, unless no other cluster has ever called the activation.</summary>
+    public static void CountCall(Ownership ownership, IGrainCallContext call)
+    {
+        if (ownership.Callers is { } callers && Counts(GrainMethods.KindOf(call.Request)))
+        {
+            callers.CountCall();
+        }
+    }
+
+    /// <summary>Counts a relayed call, and begins a move if it tips the balance.</summary>
+    public void CountRemoteCall(Ownership ownership, RelayedCall call)
+    {
+        if (ownership is not { Revision: > 0, Context.GrainInstance: { } instance } || !rules.FollowsCallers(instance.GetType())
+            || call.Sender is null || !silo.View.Silos.TryGetValue(call.Sender, out var sender) || sender.Cluster == silo.State.Cluster
+            || !Counts(GrainMethods.KindOf(call.Request)))
+        {
+            return;
+        }
+
+        var callers = ownership.Callers ??= new();
+        if (callers.CountRemoteCall(sender.Cluster, silo.Time.GetElapsedTime(beganAt)) && MayMove(ownership, sender.Cluster))
+        {
+            MoveAsync(ownership, sender.Cluster).Ignore();
+        }
+    }
+
+    private static bool Counts(MethodKind kind) => kind is MethodKind.Changing or MethodKind.ReadOnly;
+
+    private bool MayMove(Ownership ownership, string cluster) => ownership.TakesCalls && FollowRules.MayMove(
+        silo.State, ownership.Grain, cluster, ownership.FollowedAt is { } at ? silo.Time.GetElapsedTime(at) : null);
+
+    private async Task MoveAsync(Ownership ownership, string cluster)
+    {
+        try
+        {
+            if (Interlocked.Increment(ref moves) > MovesAtOnce)
+            {
+                return;
+            }
+
+            // The call that has tipped the balance goes first.
+            await Task.Delay(PollPause, silo.Time).ConfigureAwait(false);
+            await ownership.Transactions.CloseAsync(TransactionPause, CancellationToken.None).ConfigureAwait(false);
+            ownership.HoldsNewCalls = true;
+            if (await WaitUntilIdleAsync(ownership).ConfigureAwait(false) && MayMove(ownership, cluster))
+            {
+                LogMoving(logger, ownership.Grain, cluster);
+                metrics.Moves.Add(1);
+                ownership.Successor = cluster;
+                ownership.FollowsCallers = true;
+                ownership.Deactivate("The grain moves to the cluster of its callers.");
+                await ownership.Context.Deactivated.WaitAsync(DeactivationTimeout, silo.Time)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+            else
+            {
+                ownership.Transactions.Reopen(TransactionPause);
+            }
+        }
+        finally
+        {
+            ownership.HoldsNewCalls = false;
+            Interlocked.Decrement(ref moves);
+        }
+    }
+
+    // A single look could fall between two queued calls. A grain that stays busy may be waiting for one of the held calls.
+    private async Task<bool> WaitUntilIdleAsync(Ownership ownership)
+    {
+        var startedAt = silo.Time.GetTimestamp();
+        while (silo.Time.GetElapsedTime(startedAt) < IdleTimeout)
+        {
+            var seemedIdle = !ownership.IsBusy;
+            await Task.Delay(PollPause, silo.Time).ConfigureAwait(false);
+            if (seemedIdle && !ownership.IsBusy)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    [LoggerMessage(6372, LogLevel.Debug, "The global grain {Grain} moves to cluster {Cluster}, which makes most of its calls")]
+    private static partial void LogMoving(ILogger logger, GrainId grain, string cluster);
+}
