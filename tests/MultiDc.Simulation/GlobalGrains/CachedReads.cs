@@ -55,7 +55,8 @@ internal sealed class CachedReads(GrainWorld world)
             world.Note("CacheHit", request, request.Result);
         }
 
-        if (!request.HasRun && !isImmediate)
+        // The caller's silo may first have looked for the grain in its own cluster.
+        if (!request.HasRun && !isImmediate && !request.WasSentDirectly)
         {
             world.Report("HitsAreLocal", $"{request} has waited for something, although the grain has not run it");
         }

@@ -27,11 +27,8 @@ internal static class GrainRun
 
         var workload = new GrainWorkload(world);
         var calls = world.Plan.FollowsCallers ? new FollowRun(world).RunAsync() : workload.RunAsync();
-        var events = world.Plan.Partition is { } partition
-            ? new PartitionRun(world, partition).RunAsync()
-            : Task.WhenAll(new GrainFaults(world).RunAsync(), new GrainOperator(world).RunAsync());
-        await RequireAsync(world, Task.WhenAll(calls, events, world.CachedReads.RunAsync()),
-            "a call, an order or the stop of a silo has not ended");
+        var work = Task.WhenAll(calls, DisturbAsync(world), world.CachedReads.RunAsync());
+        await RequireAsync(world, work, "a call, an order or the stop of a silo has not ended");
         await RequireAsync(world, Task.WhenAll(GrainWorld.Grains.Select(workload.WriteFromAllSilosAsync)), "a silo cannot reach a grain");
 
         var limit = world.Now + Patience;
@@ -47,6 +44,13 @@ internal static class GrainRun
 
         world.Ledger.CheckWrites();
     }
+
+    private static Task DisturbAsync(GrainWorld world) => world.Plan switch
+    {
+        { Partition: { } partition } => new PartitionRun(world, partition).RunAsync(),
+        { FollowsCallers: true, IsCalm: true } => Task.CompletedTask,
+        _ => Task.WhenAll(new GrainFaults(world).RunAsync(), new GrainOperator(world).RunAsync()),
+    };
 
     private static void StartSilos(GrainWorld world)
     {

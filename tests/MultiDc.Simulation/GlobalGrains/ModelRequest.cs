@@ -46,6 +46,8 @@ internal class ModelRequest(int number, GrainId target, GrainMethod method) : Re
     /// <summary>Of a cached read: what the grain has returned, and at the end what its caller has got.</summary>
     public object? Result { get; set; }
 
+    public bool WasSentDirectly { get; set; }
+
     public bool HasRun { get; set; }
 
     /// <summary>True if its caller was told that it has not run and never will.</summary>

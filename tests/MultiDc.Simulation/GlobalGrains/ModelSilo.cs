@@ -100,6 +100,7 @@ internal sealed class ModelSilo
 
         Task AfterFilterAsync(FilterContext context)
         {
+            request.WasSentDirectly = true;
             request.WasSentWhileOff = Get<LocalSilo>().View.Settings.IsOff(request.Target.Type);
             return request is IOutgoingGrainCallFilter own ? own.Invoke(new FilterContext(request, Version, Send)) : Send(context);
         }
