@@ -37,6 +37,8 @@
     href: develop/orleans.md
   - name: Global grains
     href: develop/global-grains.md
+  - name: Cached reads
+    href: develop/cached-reads.md
   - name: Streams
     href: develop/streams.md
   - name: Migrate from Redis or ADO.NET

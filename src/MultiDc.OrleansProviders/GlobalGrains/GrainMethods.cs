@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Reflection;
+using MultiDc.OrleansProviders.GlobalGrains.Relay;
 using MultiDc.OrleansProviders.OrleansInternals;
 using Orleans.Concurrency;
 using Orleans.Serialization.Invocation;
@@ -21,11 +22,14 @@ internal enum MethodKind
 /// <summary>Reads the attributes of grain methods.</summary>
 internal static class GrainMethods
 {
-    private static readonly ConcurrentDictionary<MethodInfo, MethodKind> Kinds = new();
+    private static readonly ConcurrentDictionary<(Type Request, string Method), MethodKind> Kinds = new();
     private static readonly ConcurrentDictionary<Type, bool> CachingClasses = new();
 
-    public static MethodKind KindOf(IInvokable request) =>
-        request.GetMethod() is { } method ? Kinds.GetOrAdd(method, Classify) : MethodKind.Changing;
+    public static MethodKind KindOf(IInvokable request)
+    {
+        var inner = request is Envelope envelope ? envelope.Inner : request;
+        return Kinds.GetOrAdd((inner.GetType(), inner.GetMethodName()), static (_, found) => Classify(found), inner);
+    }
 
     public static bool HasCachedReads(Type grainClass) =>
         CachingClasses.GetOrAdd(grainClass, static type => InterfaceMethodsOf(type).Any(IsMarked));
@@ -55,6 +59,17 @@ internal static class GrainMethods
             {
                 return $"{subject}, but takes part in transactions, whose reads must reach the grain. Remove the attribute.";
             }
+
+            if (OrleansTypes.IsJournaled(grainClass))
+            {
+                return $"{subject}, but is a journaled grain, whose state also changes between calls. Remove the attribute.";
+            }
+
+            if (InterfaceMethodsOf(grainClass).FirstOrDefault(IsChangingEnumeration) is { } enumeration)
+            {
+                return $"{subject}, but its enumeration {enumeration.Name} could change it between calls. Mark that method [ReadOnly] "
+                    + "if it changes nothing, or remove the attribute.";
+            }
         }
 
         return null;
@@ -65,8 +80,24 @@ internal static class GrainMethods
 
     private static bool IsMarked(MethodInfo method) => method.IsDefined(typeof(CachedReadAttribute));
 
+    private static bool IsChangingEnumeration(MethodInfo method) => method.ReturnType.IsGenericType
+        && method.ReturnType.GetGenericTypeDefinition() == typeof(IAsyncEnumerable<>) && !method.IsDefined(typeof(ReadOnlyAttribute));
+
     private static bool HasOneResult(MethodInfo method) => method.ReturnType.IsGenericType
         && method.ReturnType.GetGenericTypeDefinition() is var type && (type == typeof(Task<>) || type == typeof(ValueTask<>));
+
+    private static MethodKind Classify(IInvokable request)
+    {
+        try
+        {
+            return request.GetMethod() is { } method ? Classify(method) : MethodKind.Changing;
+        }
+        catch (TypeInitializationException)
+        {
+            // Orleans cannot find a generic method whose overloads have other constraints. Such a call works, and is not cached.
+            return MethodKind.Changing;
+        }
+    }
 
     private static MethodKind Classify(MethodInfo method)
     {

@@ -22,6 +22,7 @@ internal sealed partial class SiloUpkeep(
     private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(2);
 
     private readonly CancellationTokenSource stopping = new();
+    private readonly ReadPermits permits = services.GetRequiredService<ReadPermits>();
     private Task running = Task.CompletedTask;
 
     public Task StartAsync()
@@ -131,7 +132,7 @@ internal sealed partial class SiloUpkeep(
             Drop(isLoss: !stop.IsCancellationRequested);
 
             // The lease is released next, and the successors do not know this silo's readers.
-            await services.GetRequiredService<ReadPermits>().RevokeAllAsync(static _ => true);
+            await permits.RevokeAllAsync(static _ => true);
         }
 
         // The silo gives up a valid lease. Its grains get as long to stop as they do before a default lease expires.

@@ -26,6 +26,21 @@ public sealed class RoundTripTests(World world) : WorldTests(world)
     }
 
     [Fact]
+    public async Task The_second_call_to_a_grain_in_a_cluster_of_several_silos_is_not_refused()
+    {
+        string[] keys = [.. Enumerable.Range(0, 16).Select(number => $"eu/{Key}-{number}")];
+        var grains = Service<IGrainFactory>("us");
+
+        await Task.WhenAll(keys.Select(key => grains.GetGrain<IPriceGrain>(key).SetAsync(1)));
+        await Task.WhenAll(keys.Select(key => grains.GetGrain<IPriceGrain>(key).SetAsync(2)));
+
+        // After a refusal, the caller would read the claim linearizably.
+        Assert.All(keys, key => Assert.Equal([true, true], LevelsOf($"app/owners/{{price/{key.Replace("/", "%2F")}}}").Select(IsLocal)));
+
+        static bool IsLocal(ReadLevel level) => level.IsLocal;
+    }
+
+    [Fact]
     public async Task A_read_after_a_write_with_an_unknown_outcome_is_linearizable()
     {
         var stateKey = $"app/state/{{tally/{Key}-rereads}}/tally";

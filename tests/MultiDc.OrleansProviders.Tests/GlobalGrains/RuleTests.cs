@@ -2,6 +2,7 @@ using System.Text;
 using CsCheck;
 using Microsoft.Extensions.Options;
 using MultiDc.OrleansProviders.GlobalGrains;
+using MultiDc.OrleansProviders.GlobalGrains.Caching;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
 using MultiDc.OrleansProviders.GlobalGrains.Relay;
@@ -114,7 +115,7 @@ public sealed class RuleTests : ProviderTests
         var call = new RelayedCall
         {
             Target = Given.Ada, Interface = new("cart"), Options = InvokeMethodOptions.ReadOnly, Request = new Envelope(),
-            Context = [new("user", "ada")], Version = 2, Successor = "us", Cluster = "eu",
+            Context = [new("user", "ada")], Version = 2, Successor = "us", Cluster = "eu", Sender = "7", Step = CacheStep.Renew, Epoch = 3,
         };
         new Frame(FrameKind.CallByClaim, 5, 30_000, [1, 2]).WriteHeader(header);
         string[] lines =
@@ -141,6 +142,9 @@ public sealed class RuleTests : ProviderTests
             string.Join(' ', Enum.GetValues<FrameKind>()[7..].Select(static kind => $"{kind}={kind:D}")),
             Convert.ToHexString(new ForwardedCall(FrameKind.CallByClaim, "7", [1, 2]).ToBytes()),
             Line(keys.SiloStatus("7"), new SiloReport(12, 3, null) { Place = new("eu", "east") }),
+            Line(keys.Owner(Given.Ada), Claim.ReservedFor("us") with { FollowsCallers = true }),
+            string.Join(' ', Enum.GetValues<CacheStep>().Select(static step => $"{step}={step:D}")),
+            Convert.ToHexString(serializer.SerializeToArray<object>(new CacheGrant(3, TimeSpan.FromSeconds(2), [1, 2]))),
         ];
         var file = Repository.PathOf("tests/MultiDc.OrleansProviders.Tests/Formats/global-grains-1-extended.txt");
         if (Environment.GetEnvironmentVariable("MULTIDC_REWRITE") == "1")
@@ -154,7 +158,7 @@ public sealed class RuleTests : ProviderTests
         var earlier = File.ReadAllLines(file.Replace("-extended.txt", ".txt"));
         Assert.Equal(earlier[..5], lines[..5]);
         var earlierCall = serializer.Deserialize<ClientRequest>(Convert.FromHexString(earlier[5]))!.Call;
-        Assert.True(earlierCall is { Version: 0, Successor: null, Cluster: null, Context: [{ Key: "user" }] });
+        Assert.True(earlierCall is { Version: 0, Successor: null, Cluster: null, Step: CacheStep.None, Context: [{ Key: "user" }] });
 
         static string Line<T>(string key, T value) => $"{key} {Encoding.UTF8.GetString(StoredValue.OfJson(value))}";
     }

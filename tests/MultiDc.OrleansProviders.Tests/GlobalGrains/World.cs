@@ -117,7 +117,9 @@ public sealed class World : IAsyncLifetime
             var store = Store.CreateClient(FaultsOf(name));
             silo.Services.AddSingleton<IMultiDcClient>(new LevelRecorder(store, Reads)).AddSingleton(Notes)
                 .AddSingleton(_ => new MultiDcLocks(store, time, Random.Shared.NextDouble));
-            KeepClasses(silo, typeof(TallyGrain), typeof(BoxGrain<>), typeof(NearGrain), typeof(PurseGrain), typeof(LogDiaryGrain));
+            KeepClasses(
+                silo, typeof(TallyGrain), typeof(BoxGrain<>), typeof(NearGrain), typeof(PurseGrain), typeof(LogDiaryGrain),
+                typeof(PriceGrain));
             silo.Configure<ClusterOptions>(options => options.ClusterId = name.TrimEnd('2')).Configure<SiloOptions>(o => o.SiloName = name)
                 .UseMultiDcClustering().AddMultiDcGrainStorageAsDefault().UseMultiDcReminderService().UseTransactions()
                 .AddLogStorageBasedLogConsistencyProvider().AddIncomingGrainCallFilter(call => Note(call, "arrives"))
@@ -129,13 +131,21 @@ public sealed class World : IAsyncLifetime
             {
                 (options.AllApplicationGrains, options.LeaseTime, options.Reaches) = (true, LeaseTime, Reaches);
                 options.TidyPeriod = LeaseTime;
-                options.Home = grain => $"{grain.Key}".Split('/')[0] is not "abroad" and var home ? home : name == "us" ? "asia" : "us";
+                options.FollowCallers = true;
+                options.Home = grain => HomeOf($"{grain.Key}".Split('/')[0], name);
             });
             _ = name == "asia" ? silo : silo.AddOutgoingGrainCallFilter(call => Note(call, "leaves"));
             configure?.Invoke(silo);
         }));
         silos[name] = (host, time);
     }
+
+    private static string? HomeOf(string keyStart, string silo) => keyStart switch
+    {
+        "free" => null,
+        "abroad" => silo == "us" ? "asia" : "us",
+        _ => keyStart,
+    };
 
     private bool Reaches(string cluster)
     {

@@ -12,7 +12,7 @@ internal static class FollowRules
     /// <param name="state">The owner's silo.</param>
     /// <param name="grain">The grain.</param>
     /// <param name="cluster">The cluster of its callers.</param>
-    /// <param name="sinceMove">The time since it has followed its callers here. Null if it came in another way.</param>
+    /// <param name="sinceMove">The time since it followed its callers here, or was too busy to leave. Null if neither happened.</param>
     public static bool MayMove(SiloState state, GrainId grain, string cluster, TimeSpan? sinceMove)
     {
         if (sinceMove < Rest || state.Self is not { } self || state.IsStopping || state.View.Settings.Next is not null)

@@ -18,12 +18,21 @@ internal sealed partial class GrainMover(LocalSilo silo, IGlobalGrainRules rules
     private static readonly TimeSpan DeactivationTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan PollPause = TimeSpan.FromMilliseconds(10);
 
+    // By default, Orleans itself breaks a transaction's lock after eight seconds.
+    private static readonly TimeSpan LockTimeout = TimeSpan.FromSeconds(10);
+
     private readonly long beganAt = silo.Time.GetTimestamp();
     private int moves;
 
-    /// <summary>Counts a call from anywhere, unless no other cluster has ever called the activation.</summary>
-    public static void CountCall(Ownership ownership, IGrainCallContext call)
+    /// <summary>Counts a call from anywhere, when it begins to run.</summary>
+    public static void CountCall(Ownership ownership, IGrainCallContext call, TimeProvider time)
     {
+        if (call.Request.GetInterfaceType() == typeof(IAsyncEnumerableGrainExtension))
+        {
+            ownership.Enumerations ??= new(time);
+            ownership.Enumerations.NoteCall(call.Request.GetMethodName());
+        }
+
         if (ownership.Callers is { } callers && Counts(GrainMethods.KindOf(call.Request)))
         {
             callers.CountCall();
@@ -49,8 +58,12 @@ internal sealed partial class GrainMover(LocalSilo silo, IGlobalGrainRules rules
 
     private static bool Counts(MethodKind kind) => kind is MethodKind.Changing or MethodKind.ReadOnly;
 
-    private bool MayMove(Ownership ownership, string cluster) => ownership.TakesCalls && FollowRules.MayMove(
-        silo.State, ownership.Grain, cluster, ownership.FollowedAt is { } at ? silo.Time.GetElapsedTime(at) : null);
+    private bool MayMove(Ownership ownership, string cluster)
+    {
+        TimeSpan? rested = ownership.RestsSince is { } at ? silo.Time.GetElapsedTime(at) : null;
+        return ownership is { TakesCalls: true, Enumerations: null or { IsAnyOpen: false } }
+            && FollowRules.MayMove(silo.State, ownership.Grain, cluster, rested);
+    }
 
     private async Task MoveAsync(Ownership ownership, string cluster)
     {
@@ -65,7 +78,8 @@ internal sealed partial class GrainMover(LocalSilo silo, IGlobalGrainRules rules
             await Task.Delay(PollPause, silo.Time).ConfigureAwait(false);
             await ownership.Transactions.CloseAsync(TransactionPause, CancellationToken.None).ConfigureAwait(false);
             ownership.HoldsNewCalls = true;
-            if (await WaitUntilIdleAsync(ownership).ConfigureAwait(false) && MayMove(ownership, cluster))
+            var isIdle = !ownership.Transactions.HasCallWithin(LockTimeout) && await WaitUntilIdleAsync(ownership).ConfigureAwait(false);
+            if (isIdle && MayMove(ownership, cluster))
             {
                 LogMoving(logger, ownership.Grain, cluster);
                 metrics.Moves.Add(1);
@@ -77,6 +91,8 @@ internal sealed partial class GrainMover(LocalSilo silo, IGlobalGrainRules rules
             }
             else
             {
+                // Each attempt delays the calls of a grain that is never idle.
+                ownership.RestsSince = isIdle ? ownership.RestsSince : silo.Time.GetTimestamp();
                 ownership.Transactions.Reopen(TransactionPause);
             }
         }

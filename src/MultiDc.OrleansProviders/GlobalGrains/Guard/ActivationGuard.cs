@@ -41,7 +41,7 @@ internal sealed partial class ActivationGuard(
         }
 
         ownership.EndLoading();
-        GrainMover.CountCall(ownership, call);
+        GrainMover.CountCall(ownership, call, silo.Time);
         var running = ownership.Reads is { } reads && GrainMethods.KindOf(call.Request) is MethodKind.Changing or MethodKind.Tick
             ? ChangeAsync(call, ownership, reads)
             : call.Invoke();

@@ -89,7 +89,7 @@ internal sealed class Claims(
 
             if (entry is not null && StoredValue.JsonOf<Claim>(entry).FollowsCallers)
             {
-                ownership.FollowedAt = silo.Time.GetTimestamp();
+                ownership.RestsSince = silo.Time.GetTimestamp();
             }
 
             expected = entry?.ModifyRevision.Value ?? 0;

@@ -76,6 +76,15 @@ internal sealed class OpenTransactions(TimeProvider time)
         }
     }
 
+    /// <summary>True if a transaction that is not known to have ended has called within this time.</summary>
+    public bool HasCallWithin(TimeSpan duration)
+    {
+        lock (gate)
+        {
+            return runningCalls > 0 || lastCalls.Values.Any(at => time.GetElapsedTime(at) < duration);
+        }
+    }
+
     /// <summary>Ends a pause of this duration early, unless a deactivation has replaced it with another.</summary>
     public void Reopen(TimeSpan duration)
     {

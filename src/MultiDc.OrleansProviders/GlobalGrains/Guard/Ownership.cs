@@ -54,8 +54,11 @@ internal sealed class Ownership(IGrainContext context, Guid id, TimeProvider tim
     /// <summary>True if the successor is the cluster of its callers.</summary>
     public bool FollowsCallers { get; set; }
 
-    /// <summary>The timestamp of its arrival, if the grain has followed its callers here.</summary>
-    public long? FollowedAt { get; set; }
+    /// <summary>The timestamp at which the grain followed its callers here, or was too busy to follow them elsewhere.</summary>
+    public long? RestsSince { get; set; }
+
+    /// <summary>Null until a caller enumerates one of its results.</summary>
+    public OpenEnumerations? Enumerations { get; set; }
 
     /// <summary>Null until another cluster calls it, and if its class does not follow callers.</summary>
     public CallerTally? Callers { get; set; }
