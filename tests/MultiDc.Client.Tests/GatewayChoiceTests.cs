@@ -10,7 +10,7 @@ public sealed class GatewayChoiceTests
     private readonly HashSet<int> up = [0, 1, 2];
     private readonly HashSet<int> reached = [];
 
-    public GatewayChoiceTests() => choice = new(3, time);
+    public GatewayChoiceTests() => choice = new([0, 1, 2], time);
 
     [Fact]
     public void A_gateway_is_used_until_it_answers_no_pings_and_then_the_next_one_for_good()
@@ -70,6 +70,30 @@ public sealed class GatewayChoiceTests
         time.Advance(TimeSpan.FromSeconds(10));
         Assert.DoesNotContain(true, Enumerable.Range(1, 100).Select(_ => choice.NoteUnanswered(up.Contains)));
         Assert.Equal(0, Choose());
+    }
+
+    [Fact]
+    public void Calls_return_to_the_first_choice_only_when_it_answers_for_the_first_time()
+    {
+        up.Remove(0);
+        Assert.Equal(1, Choose());
+        time.Advance(TimeSpan.FromMinutes(1));
+        up.Add(0);
+        Assert.Equal(0, Choose());
+        up.Remove(0);
+        Assert.Equal(1, Choose());
+        up.Add(0);
+        Assert.Equal(1, Choose());
+    }
+
+    [Fact]
+    public void While_the_first_choice_has_never_answered_its_substitute_can_be_left()
+    {
+        up.Remove(0);
+        Assert.Equal(1, Choose());
+        time.Advance(TimeSpan.FromSeconds(5));
+        Assert.Equal([8], Enumerable.Range(1, 8).Where(_ => choice.NoteUnanswered(up.Contains)));
+        Assert.Equal(2, Choose());
     }
 
     private int Choose() => choice.Choose(up.Contains, reached.Contains);

@@ -5,10 +5,9 @@ namespace MultiDc.Routing.Links;
 /// does not answer its pings, or repeatedly does not answer calls. A silo may answer pings, and still never answer calls to some of its
 /// grains.
 /// </summary>
-/// <param name="count">The number of gateways.</param>
+/// <param name="order">The numbers of all gateways, in the order in which they are tried.</param>
 /// <param name="time">The clock.</param>
-/// <param name="first">The gateway to begin with. Clients choose it at random, so that they spread over all gateways.</param>
-internal sealed class GatewayChoice(int count, TimeProvider time, int first = 0)
+internal sealed class GatewayChoice(int[] order, TimeProvider time)
 {
     /// <summary>
     /// After this many calls without an answer, another gateway is used, even if other calls are answered.
@@ -21,33 +20,39 @@ internal sealed class GatewayChoice(int count, TimeProvider time, int first = 0)
     /// <summary>For this time after a change, unanswered calls may still belong to the previous gateway.</summary>
     private static readonly TimeSpan LeftOver = TimeSpan.FromSeconds(5);
 
-    private static readonly TimeSpan ConnectingTime = TimeSpan.FromSeconds(10);
-
     private readonly Lock gate = new();
-    private readonly long createdAt = time.GetTimestamp();
-    private readonly int firstChoice = first;
     private volatile bool hasFirstAnswered;
-    private volatile int current = first;
+    private volatile int current = order[0];
     private int unanswered;
     private long? lateAt;
     private long changedAt = time.GetTimestamp();
 
+    /// <summary>
+    /// Spreads processes over the gateways. A random start would not be enough: a rolling restart would push all of them along the list,
+    /// until they share one gateway.
+    /// </summary>
+    public static GatewayChoice InRandomOrder(int count, TimeProvider time, Random random)
+    {
+        int[] order = [.. Enumerable.Range(0, count)];
+        random.Shuffle(order);
+        return new(order, time);
+    }
+
     /// <summary>The gateway for the next call. If none answers, any gateway that was reached before.</summary>
     public int Choose(Func<int, bool> isUp, Func<int, bool> wasReached)
     {
+        // Connections open in the order of the list. Without this one return, all processes would stay on the first listed gateway.
+        if (!hasFirstAnswered && isUp(order[0]))
+        {
+            hasFirstAnswered = true;
+            current = order[0];
+        }
+
         var chosen = current;
         if (!isUp(chosen))
         {
-            var isConnecting = IsConnecting(chosen);
             chosen = Next(chosen, isUp) ?? (wasReached(chosen) ? null : Next(chosen, wasReached)) ?? chosen;
-            if (!isConnecting)
-            {
-                current = chosen;
-            }
-        }
-        else if (!hasFirstAnswered)
-        {
-            hasFirstAnswered = true;
+            current = chosen;
         }
 
         return chosen;
@@ -56,12 +61,14 @@ internal sealed class GatewayChoice(int count, TimeProvider time, int first = 0)
     /// <summary>The same, but it also leaves a gateway that keeps stalling for one that does not.</summary>
     public int Choose(Func<int, bool> isUp, Func<int, bool> wasReached, Func<int, bool> isUpAndSteady)
     {
-        if (count > 1 && !isUpAndSteady(current) && !IsConnecting(current) && Next(current, isUpAndSteady) is { } steady)
+        var chosen = Choose(isUp, wasReached);
+        if (order.Length > 1 && !isUpAndSteady(chosen) && Next(chosen, isUpAndSteady) is { } steady)
         {
             current = steady;
+            return steady;
         }
 
-        return Choose(isUp, wasReached);
+        return chosen;
     }
 
     /// <summary>Reports that a call was answered after it had begun to look lost.</summary>
@@ -96,14 +103,12 @@ internal sealed class GatewayChoice(int count, TimeProvider time, int first = 0)
         }
     }
 
-    // Connections open in the order of the list. Without this wait, all clients would settle on the first gateway.
-    private bool IsConnecting(int gateway) => !hasFirstAnswered && gateway == firstChoice && time.GetElapsedTime(createdAt) < ConnectingTime;
-
     private int? Next(int from, Func<int, bool> holds)
     {
-        for (var step = 1; step < count; step++)
+        var position = Array.IndexOf(order, from);
+        for (var step = 1; step < order.Length; step++)
         {
-            var candidate = (from + step) % count;
+            var candidate = order[(position + step) % order.Length];
             if (holds(candidate))
             {
                 return candidate;

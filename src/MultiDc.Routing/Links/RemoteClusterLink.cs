@@ -33,7 +33,7 @@ internal sealed partial class RemoteClusterLink : IDatacenterLink, IAsyncDisposa
         Gateways = [.. datacenter.Gateways];
         logger = surroundings.Loggers.CreateLogger<RemoteClusterLink>();
         report = new(Datacenter, Gateways, logger, surroundings.Cpu);
-        choice = new(datacenter.Gateways.Count, surroundings.Time, first: Random.Shared.Next(datacenter.Gateways.Count));
+        choice = GatewayChoice.InRandomOrder(datacenter.Gateways.Count, surroundings.Time, Random.Shared);
         isUp = i => gateways[i].IsUp;
         isUpAndSteady = i => gateways[i] is { IsUp: true, IsSteady: true };
         wasReached = i => gateways[i].Grains is not null;

@@ -44,17 +44,21 @@ internal sealed class SiloCallFilter(SiloAuthenticator authenticator) : IIncomin
 
     private static int? FindCredential(IInvokable request)
     {
-        // Grain services have had no credential since the first release. ClientCallFilter keeps clients from them.
         var called = request.GetInterfaceType();
-        if (called?.Assembly != typeof(SiloCallFilter).Assembly || typeof(IGrainService).IsAssignableFrom(called))
+        if (called?.Assembly != typeof(SiloCallFilter).Assembly)
+        {
+            return null;
+        }
+
+        // Most grain services have had no credential since their first release. ClientCallFilter keeps clients from them.
+        var method = request.GetMethod();
+        var position = Array.FindIndex(method.GetParameters(), static parameter => parameter.ParameterType == typeof(SiloCredential));
+        if (position == NoCredential && typeof(IGrainService).IsAssignableFrom(called))
         {
             return null;
         }
 
         // A datacenter proves to strangers that it has the key, because they show their credential only to those that do.
-        var method = request.GetMethod();
-        return called == typeof(IHomeRegisterGrain) && method.Name == nameof(IHomeRegisterGrain.ProveAsync)
-            ? null
-            : Array.FindIndex(method.GetParameters(), static parameter => parameter.ParameterType == typeof(SiloCredential));
+        return called == typeof(IHomeRegisterGrain) && method.Name == nameof(IHomeRegisterGrain.ProveAsync) ? null : position;
     }
 }

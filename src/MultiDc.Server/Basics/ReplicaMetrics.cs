@@ -30,7 +30,9 @@ internal sealed class ReplicaMetrics : IDisposable
         FramesReceived = meter.CreateCounter<long>("multidc.transport.frames.received", "{frame}", "Frames received in parcels, by lane.");
         FramesForwarded = meter.CreateCounter<long>(
             "multidc.transport.frames.forwarded", "{frame}",
-            "Frames forwarded individually because this silo does not host their replica.");
+            "Frames forwarded because this silo does not host their replica.");
+        ForwardingCalls = meter.CreateCounter<long>(
+            "multidc.transport.forwarding.calls", "{call}", "Calls that forwarded frames to another silo, singly or in a parcel.");
         ProbesSent = meter.CreateCounter<long>(
             "multidc.transport.probes", "{probe}", "Probes sent to other silos to confirm reads for many shards at once, by datacenter.");
         ProbeFallbacks = meter.CreateCounter<long>(
@@ -133,6 +135,8 @@ internal sealed class ReplicaMetrics : IDisposable
     public Counter<long> FramesReceived { get; }
 
     public Counter<long> FramesForwarded { get; }
+
+    public Counter<long> ForwardingCalls { get; }
 
     public Counter<long> ProbesSent { get; }
 

@@ -96,6 +96,7 @@ public static class MultiDcSiloBuilderExtensions
         builder.AddGrainService<ReplicaHomeService>();
         builder.AddGrainService<UsageService>();
         builder.AddGrainService<Replicas.Suspicion.HealthService>();
+        builder.AddGrainService<Replicas.Transport.FrameService>();
         builder.AddGrainService<Serving.BundleService>();
         AddNames(builder.Services, settings);
         OrleansClocks.AddTo(builder.Services);

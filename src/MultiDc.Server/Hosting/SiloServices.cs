@@ -125,6 +125,10 @@ internal static class SiloServices
             .AddSingleton<DatacenterSiloChooser>()
             .AddSingleton<SharedStore>()
             .AddSingleton<LocalReplicas>()
+            .AddSingleton<IFrameCalls, GrainFrameCalls>()
+            .AddSingleton(static provider => new FrameDelivery(
+                provider.Get<IDatacenterLinks>().Local, provider.Get<LocalReplicas>(), provider.Get<NeighbourReplicas>().FindSilo,
+                provider.Get<IFrameCalls>(), provider.Get<ReplicaMetrics>()))
             .AddSingleton<BrokenReplicas>()
             .AddSingleton<ReplicaReports>()
             .AddSingleton<RollbackDetector>()
@@ -201,6 +205,10 @@ internal static class SiloServices
             : provider.Get<ActiveReplicas>().TryStep)
         .AddSingleton<BundleParts>()
         .AddSingleton<BundleForwarder>()
+        .AddSingleton<ReplicaListClient>()
+        .AddSingleton(static provider => new NeighbourReplicas(
+            provider.Get<ISiloTopology>(), provider.Get<IDatacenterLinks>().Local, provider.Get<ILocalSiloDetails>().SiloAddress,
+            provider.Get<ReplicaListClient>().ListAsync, provider.Get<TimeProvider>(), provider.Get<ILogger<NeighbourReplicas>>()))
         .AddSingleton(static provider => new BundleReplies(provider.Get<TimeProvider>(), provider.GetService<IMeterFactory>()))
         .AddSingleton<SeatForwarder>()
         .AddSingleton<ISeatForwarder>(static provider => provider.Get<SeatForwarder>())

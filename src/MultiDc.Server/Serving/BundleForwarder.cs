@@ -1,7 +1,4 @@
 using MultiDc.Grains;
-using MultiDc.Routing;
-using MultiDc.Routing.Links;
-using MultiDc.Server.Basics;
 using MultiDc.Server.Replicas.Transport;
 using Orleans.Runtime.Services;
 using Orleans.Services;
@@ -38,26 +35,19 @@ internal sealed class BundleService(
     public Task<SiloReplicas?> ListAsync(long knownVersion) => Task.FromResult(active.ListSince(knownVersion));
 }
 
-/// <summary>Sends the parts for another silo's replicas in one call. Where a replica runs is a guess; a wrong one costs a hop.</summary>
-internal sealed partial class BundleForwarder(
-    IServiceProvider services, ISiloTopology topology, IDatacenterLinks links, ILocalSiloDetails self, TimeProvider time,
-    ILogger<BundleForwarder> logger) : GrainServiceClient<IBundleService>(services)
+/// <summary>Asks another silo for the keys of its replicas.</summary>
+internal sealed class ReplicaListClient(IServiceProvider services) : GrainServiceClient<IBundleService>(services)
 {
-    private static readonly TimeSpan RefreshPeriod = TimeSpan.FromSeconds(1);
+    public Task<SiloReplicas?> ListAsync(SiloAddress silo, long knownVersion) => GetGrainService(silo).ListAsync(knownVersion);
+}
 
-    private volatile Neighbour[] neighbours = [];
-    private int isRefreshing;
-
-    /// <summary>The other silo that has run the replica lately. Null if none is known. Silos are asked only while this is called.</summary>
-    public SiloAddress? FindSilo(string replica)
-    {
-        if (Interlocked.Exchange(ref isRefreshing, 1) == 0)
-        {
-            _ = Background.Begin(() => Task.Run(RefreshAsync));
-        }
-
-        return Array.Find(neighbours, one => one.Replicas.Contains(replica))?.Address;
-    }
+/// <summary>Sends the parts for another silo's replicas in one call.</summary>
+internal sealed class BundleForwarder(IServiceProvider services, NeighbourReplicas neighbours)
+    : GrainServiceClient<IBundleService>(services)
+{
+    /// <inheritdoc cref="NeighbourReplicas.FindSilo"/>
+    public SiloAddress? FindSilo(string replica) =>
+        ReplicaAddress.TryParse(replica, out var address) ? neighbours.FindSilo(address)?.Address : null;
 
     /// <summary>Returns a <see cref="PartAnswer"/> for each part. A late one holds up no other.</summary>
     public IEnumerable<Task<object?>> Send(SiloAddress silo, Bundle bundle, GrainId? client)
@@ -84,40 +74,4 @@ internal sealed partial class BundleForwarder(
             }
         }
     }
-
-    private async Task RefreshAsync()
-    {
-        try
-        {
-            var others = topology.SilosOf(links.Local)
-                .Where(silo => !silo.Address.Equals(self.SiloAddress) && ReleaseGate.ForwardedBundles.Admits(silo.Protocol) == true);
-            neighbours = [.. (await Task.WhenAll(others.Select(AskAsync))).OfType<Neighbour>()];
-            await Task.Delay(RefreshPeriod, time);
-        }
-        finally
-        {
-            Volatile.Write(ref isRefreshing, 0);
-        }
-    }
-
-    private async Task<Neighbour?> AskAsync(SiloPlace silo)
-    {
-        var known = Array.Find(neighbours, one => one.Address.Equals(silo.Address));
-        try
-        {
-            return await GetGrainService(silo.Address).ListAsync(known?.Version ?? -1).WaitAsync(RefreshPeriod, time) is var (version, keys)
-                ? new(silo.Address, version, [.. keys])
-                : known;
-        }
-        catch (Exception exception)
-        {
-            LogNoAnswer(logger, silo.Name, exception.Message);
-            return null;
-        }
-    }
-
-    [LoggerMessage(1793, LogLevel.Debug, "Silo {Silo} did not list its replicas: {Reason}")]
-    private static partial void LogNoAnswer(ILogger logger, string silo, string reason);
-
-    private sealed record Neighbour(SiloAddress Address, long Version, HashSet<string> Replicas);
 }

@@ -88,6 +88,30 @@ public sealed class ClientLinkTests
         Assert.False(stalls.IsUnsteady(now + LinkStalls.Probation));
     }
 
+    [Theory]
+    [InlineData(30, true)]
+    [InlineData(1, false)]
+    [InlineData(null, false)]
+    public void A_timeout_makes_a_distant_link_unsteady_for_a_short_time(int? usualMs, bool isUnsteady)
+    {
+        var stalls = new LinkStalls();
+        var now = TimeSpan.FromSeconds(10);
+        stalls.NoteTimeout(usualMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null, now);
+        Assert.Equal(isUnsteady, stalls.IsUnsteady(now + TimeSpan.FromSeconds(4)));
+        Assert.False(stalls.IsUnsteady(now + LinkStalls.Probation));
+    }
+
+    [Fact]
+    public void A_timeout_does_not_shorten_the_memory_of_earlier_stalls()
+    {
+        var stalls = new LinkStalls();
+        var usual = TimeSpan.FromMilliseconds(30);
+        stalls.NoteAnswer(TimeSpan.FromMilliseconds(250), usual, TimeSpan.FromSeconds(1));
+        stalls.NoteAnswer(TimeSpan.FromMilliseconds(250), usual, TimeSpan.FromSeconds(2));
+        stalls.NoteTimeout(usual, TimeSpan.FromSeconds(3));
+        Assert.True(stalls.IsUnsteady(TimeSpan.FromSeconds(30)));
+    }
+
     private IDatacenterLink Link(IDatacenterLink? way) =>
         new ClientLink(new("dc2"), way, _ => hasRelay ? new(relay, relay.IsSteady) : null);
 

@@ -142,11 +142,30 @@ public sealed class RemoteLinkTests(RemoteLinkTests.TwoSilos shared) : IClassFix
     {
         var link = Open(First.Address, Second.Address);
         await UntilAsync(() => ((RemoteClusterLink)link).GatewaysUp == 2);
+
+        // The link may begin with either gateway, so only the second cut is certain to hit the one in use.
         First.Cut();
         await UntilServedAsync(link);
         First.Heal();
         Second.Cut();
         await UntilServedAsync(link);
+    }
+
+    [Fact]
+    public async Task Links_with_the_same_list_begin_with_different_gateways()
+    {
+        // This takes three links on average. The chance that all 40 choose the same gateway is 2 in a trillion.
+        var chosen = new HashSet<string>();
+        for (var i = 0; i < 40 && chosen.Count < 2; i++)
+        {
+            var link = (RemoteClusterLink)OpenWith(new() { PingTimeout = TimeSpan.FromMinutes(1) }, First.Address, Second.Address);
+            await UntilAsync(() => link.GatewaysUp == 2);
+            chosen.UnionWith(link.Clients.Where(gateway => gateway.Lost == link.Lost).Select(static gateway => gateway.Gateway));
+            await opened[^1].DisposeAsync();
+            opened.RemoveAt(opened.Count - 1);
+        }
+
+        Assert.Equal(2, chosen.Count);
     }
 
     [Fact]

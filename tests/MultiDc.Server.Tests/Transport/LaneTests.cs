@@ -97,6 +97,11 @@ public sealed class LaneTests : IAsyncLifetime
             return West[0].Forwarded > 0 && West[0].LanesUsed == Lanes;
         });
         Assert.Equal((0, 0), (West[1].LanesUsed, West[1].Connections));
+        await UntilAsync("frames share calls, and none arrives singly", async () =>
+        {
+            await WriteAsync();
+            return West[0].Forwarded > West[0].ForwardingCalls && West[1] is { ForwardedParcels: > 0, SingleFrames: 0 };
+        });
 
         West[0].RefusesLane = true;
         await UntilAsync("parcels are refused, and all writes are applied", async () =>
@@ -209,13 +214,24 @@ public sealed class LaneTests : IAsyncLifetime
     {
         private IHost host = null!;
         private MeterReadings forwarded = null!;
+        private MeterReadings forwardingCalls = null!;
         private MeterReadings received = null!;
+        private int forwardedParcels;
+        private int singleFrames;
         private int connections;
         private int refused;
 
         public string Name => name;
 
         public long Forwarded => (long)forwarded.Sum;
+
+        public long ForwardingCalls => (long)forwardingCalls.Sum;
+
+        /// <summary>The parcels that have come from another silo of the datacenter. Counted only if filters see MultiDc's calls.</summary>
+        public int ForwardedParcels => Volatile.Read(ref forwardedParcels);
+
+        /// <summary>The frames that have come to a replica's grain. Counted only if filters see MultiDc's calls.</summary>
+        public int SingleFrames => Volatile.Read(ref singleFrames);
 
         public int LanesUsed => received.All.DistinctBy(static frames => frames.Tags[0].Value).Count();
 
@@ -236,6 +252,7 @@ public sealed class LaneTests : IAsyncLifetime
             host = built;
             var metrics = Get<ReplicaMetrics>();
             (forwarded, received) = (new(metrics.FramesForwarded), new(metrics.FramesReceived));
+            forwardingCalls = new(metrics.ForwardingCalls);
             return host.StartAsync();
         }
 
@@ -260,6 +277,15 @@ public sealed class LaneTests : IAsyncLifetime
                 throw new InvalidOperationException("this lane is out of order");
             }
 
+            if (call.Grain is FrameService)
+            {
+                Interlocked.Increment(ref forwardedParcels);
+            }
+            else if (call.MethodName == nameof(IReplicaPeerGrain.DeliverAsync))
+            {
+                Interlocked.Increment(ref singleFrames);
+            }
+
             return call.Invoke();
         }
 
@@ -267,13 +293,19 @@ public sealed class LaneTests : IAsyncLifetime
         {
             received.Clear();
             forwarded.Clear();
+            forwardingCalls.Clear();
+            Volatile.Write(ref forwardedParcels, 0);
+            Volatile.Write(ref singleFrames, 0);
         }
 
-        public override string ToString() => $"{name}: {Replicas.Count} replicas, {LanesUsed} lanes, {Forwarded} forwarded";
+        public override string ToString() =>
+            $"{name}: {Replicas.Count} replicas, {LanesUsed} lanes, {Forwarded} forwarded in {ForwardingCalls} calls, "
+            + $"got {ForwardedParcels} forwarded parcels and {SingleFrames} single frames";
 
         public async ValueTask DisposeAsync()
         {
             forwarded.Dispose();
+            forwardingCalls.Dispose();
             received.Dispose();
             await host.StopAsync();
             await ((IAsyncDisposable)host).DisposeAsync();

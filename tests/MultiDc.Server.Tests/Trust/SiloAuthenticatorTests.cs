@@ -1,4 +1,5 @@
 using System.Reflection;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using MultiDc.Server.Basics;
 using MultiDc.Server.Control;
@@ -86,5 +87,16 @@ public sealed class StrangerAtTheGatewayTests(Cluster.SharedCluster shared)
         await Assert.ThrowsAsync<UnauthorizedAccessException>(() => peer.IntroduceAsync(new(cluster.Options.Datacenters[1]), Guid.NewGuid(), [], default, 0));
         var receiver = cluster.Grains.GetGrain<IRaftReceiverGrain>(replica.Datacenter.Value);
         await Assert.ThrowsAsync<UnauthorizedAccessException>(() => receiver.ReceiveAsync(new([]), TestGate.Of(new('x', 32)).Own));
+    }
+
+    [Fact]
+    public async Task A_forwarded_parcel_needs_the_credential_too()
+    {
+        var (from, to) = (shared.Cluster.Silos[0].Services, shared.Cluster.Silos[1].Services);
+        using var refused = new MeterReadings(to.GetRequiredService<ReplicaMetrics>().CallsRefused);
+        from.GetRequiredService<IFrameCalls>().SendParcel(
+            to.GetRequiredService<ILocalSiloDetails>().SiloAddress, new([]), TestGate.Of(new('x', 32)).Own);
+        await Poll.UntilAsync(
+            "the refusal", () => Task.FromResult(refused.Sum), static sum => sum > 0, static _ => "none", MultiDcTestCluster.Patience);
     }
 }

@@ -18,7 +18,7 @@ internal sealed class ModelLink : IDatacenterLink
         this.owner = owner;
         Datacenter = Layout.DatacenterAt(site);
         Clients = [.. world.Silos.Where(silo => silo.Machine.Site == site).Select(silo => new ModelGateway(world, owner, silo))];
-        choice = new(Clients.Length, owner);
+        choice = new([.. Enumerable.Range(0, Clients.Length)], owner);
         isUp = index => Clients[index].IsUp;
         foreach (var gateway in Clients)
         {

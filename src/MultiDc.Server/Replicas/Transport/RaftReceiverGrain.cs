@@ -1,6 +1,4 @@
-using MultiDc.Routing.Links;
 using MultiDc.Server.Basics;
-using MultiDc.Server.Pump;
 using MultiDc.Server.Replicas.Placement;
 using MultiDc.Server.Replicas.Suspicion;
 using Orleans.Concurrency;
@@ -10,16 +8,14 @@ using Orleans.Placement;
 namespace MultiDc.Server.Replicas.Transport;
 
 /// <summary>
-/// Passes frames for a replica on this silo directly to its pump. So they do not wait in the queue of its grain behind callers' requests.
-/// Other frames go to the replica's grain, wherever it is. Every silo has an activation of its own: the silo that a call reaches first
-/// finds none in its own directory, and creates one. (This is not a stateless worker, because in Orleans 10.4.2 a silo that crashes while
-/// it has one is never disposed of completely.) Each lane has a grain of its own, so that the lanes' frames are decoded in parallel.
+/// Passes parcels to <see cref="FrameDelivery"/>. Every silo has an activation of its own: the silo that a call reaches first finds none in
+/// its own directory, and creates one. (This is not a stateless worker, because in Orleans 10.4.2 a silo that crashes while it has one is
+/// never disposed of completely.) Each lane has a grain of its own, so that the lanes' frames are decoded in parallel.
 /// </summary>
 [PreferLocalPlacement, GrainDirectory(SiloLocalGrainDirectory.Name), Immovable, Reentrant]
-internal sealed class RaftReceiverGrain(LocalReplicas locals, IGrainFactory grains, ReplicaMetrics metrics, HealthMonitor health)
+internal sealed class RaftReceiverGrain(LocalReplicas locals, FrameDelivery delivery, ReplicaMetrics metrics, HealthMonitor health)
     : Grain, IRaftReceiverGrain
 {
-    private readonly GrainReferences references = new(grains);
     private DatacenterId datacenter;
     private KeyValuePair<string, object?> lane;
 
@@ -48,17 +44,7 @@ internal sealed class RaftReceiverGrain(LocalReplicas locals, IGrainFactory grai
     public Task ReceiveAsync(RaftParcel parcel, SiloCredential credential)
     {
         metrics.FramesReceived.Add(parcel.Frames.Length, lane);
-        using var together = PumpWakes.Together();
-        foreach (var frame in parcel.Frames)
-        {
-            var address = frame.ReceiverIn(datacenter);
-            if (!locals.TryTake(address, frame))
-            {
-                metrics.FramesForwarded.Add(locals.Contains(address) ? 0 : 1);
-                references.Get<IReplicaPeerGrain>(address.ToString()).DeliverAsync(frame, credential).Ignore();
-            }
-        }
-
+        delivery.Deliver(parcel, datacenter, credential);
         return Task.CompletedTask;
     }
 }
