@@ -39,7 +39,8 @@ public sealed class FrameDeliveryTests : IFrameCalls, IDisposable
 
         Assert.Empty(singles);
         Assert.Equal(silos.Skip(1).Select(static silo => silo!.Address), parcels.Select(static sent => sent.Silo));
-        Assert.All(parcels, (sent, i) => Assert.Equal(parcel.Frames.Where(frame => frame.Shard.Number % Silos == i + 1), sent.Parcel.Frames));
+        Assert.All(parcels, (sent, i) =>
+            Assert.Equal(parcel.Frames.Where(frame => frame.Shard.Number % Silos == i + 1), sent.Parcel.Frames));
         Assert.Equal(parcel.Frames.Where(static frame => frame.Shard.Number % Silos == 0), own.Taken);
         Assert.Equal(290, frames.Sum);
         Assert.Equal(29, calls.Sum);
@@ -89,6 +90,10 @@ public sealed class FrameDeliveryTests : IFrameCalls, IDisposable
         Assert.Equal(2, singles.Count);
         Assert.Empty(parcels);
     }
+
+    [Fact]
+    public void The_service_keeps_the_name_that_Orleans_hashes() =>
+        Assert.Equal("MultiDc.Server.Replicas.Transport.IFrameService", typeof(IFrameService).FullName);
 
     void IFrameCalls.SendFrame(ReplicaAddress replica, ReplicaFrame frame, SiloCredential credential) => singles.Add(frame);
 
