@@ -55,7 +55,7 @@ internal static class GrainMethods
                 return $"{subject}, which does not return a single result. Return Task<T> or ValueTask<T>, or remove the attribute.";
             }
 
-            if (hasTransactions || method.GetCustomAttributes().Any(static one => one.GetType().FullName == "Orleans.TransactionAttribute"))
+            if (hasTransactions || method.GetCustomAttributes().Any(static one => OrleansTransactions.MethodAttribute.Is(one.GetType())))
             {
                 return $"{subject}, but takes part in transactions, whose reads must reach the grain. Remove the attribute.";
             }

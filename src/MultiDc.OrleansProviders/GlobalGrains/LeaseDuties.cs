@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using MultiDc.OrleansProviders.GlobalGrains.Caching;
 using MultiDc.OrleansProviders.GlobalGrains.Core;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
@@ -9,7 +8,7 @@ namespace MultiDc.OrleansProviders.GlobalGrains;
 /// <summary>During one lease, carries out the duties that <see cref="SiloState"/> names, reports, and sweeps.</summary>
 internal sealed partial class LeaseDuties(
     SiloLease lease, IGlobalGrainRules rules, LocalSilo silo, ApplicationWatch watch, ApplicationRecords records,
-    GlobalActivations activations, Claims claims, OwnerHints hints, ReadPermits permits, SiloWarnings warnings, ILogger<LeaseDuties> logger)
+    GlobalActivations activations, Claims claims, OwnerHints hints, SiloWarnings warnings, ILogger<LeaseDuties> logger)
 {
     private const DeactivationReasonCode Requested = DeactivationReasonCode.RuntimeRequested;
     private const string Unfinished = "did not finish deactivating during the last switch, so its last write may be lost. "
@@ -117,7 +116,7 @@ internal sealed partial class LeaseDuties(
         }
 
         Array.ForEach(switched, activations.Remove);
-        await permits.RevokeAllAsync(grain => view.Settings.IsSwitching(grain.Type));
+        await activations.RevokeReadsAsync(view.Settings.IsSwitching);
         return switched.Length;
     }
 
@@ -155,7 +154,6 @@ internal sealed partial class LeaseDuties(
         while (await timer.WaitForNextTickAsync(ended))
         {
             hints.Age();
-            permits.Tidy();
             await TryAsync(() => SweepAsync(watch.View, ended), ended);
         }
     }

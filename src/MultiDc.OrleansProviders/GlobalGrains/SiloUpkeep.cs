@@ -2,7 +2,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using MultiDc.Client.Locks;
-using MultiDc.OrleansProviders.GlobalGrains.Caching;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
 using MultiDc.OrleansProviders.GlobalGrains.Relay;
@@ -22,7 +21,6 @@ internal sealed partial class SiloUpkeep(
     private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(2);
 
     private readonly CancellationTokenSource stopping = new();
-    private readonly ReadPermits permits = services.GetRequiredService<ReadPermits>();
     private Task running = Task.CompletedTask;
 
     public Task StartAsync()
@@ -132,7 +130,7 @@ internal sealed partial class SiloUpkeep(
             Drop(isLoss: !stop.IsCancellationRequested);
 
             // The lease is released next, and the successors do not know this silo's readers.
-            await permits.RevokeAllAsync(static _ => true);
+            await activations.RevokeReadsAsync(static _ => true);
         }
 
         // The silo gives up a valid lease. Its grains get as long to stop as they do before a default lease expires.

@@ -14,6 +14,7 @@ internal static class OrleansTransactions
 
     public static readonly NamedPackage Package = new("Orleans.Transactions");
     public static readonly NamedType Request = Package.Declare("Orleans.TransactionRequestBase");
+    public static readonly NamedType MethodAttribute = Package.Declare("Orleans.TransactionAttribute");
     public static readonly NamedType Record = Package.Declare("Orleans.Transactions.TransactionalStateRecord`1");
     public static readonly NamedType Manager = Package.Declare($"{Abstractions}.ITransactionManagerExtension");
     public static readonly NamedType Configuration = Package.Declare($"{Abstractions}.ITransactionalStateConfiguration");

@@ -36,7 +36,8 @@ internal sealed class PermitTable
 
         if (!permits.TryGetValue(reader.Id, out var permit) || permit.IsVoid || permit.Lease != lease)
         {
-            permit = permits[reader.Id] = new(reader, lease, ++lastEpoch);
+            ForgetFormerReaders(now);
+            permit = permits[reader.Id] = new(reader, lease, ++lastEpoch) { ExpiresAt = now };
         }
 
         if (!grains.TryGetValue(grain, out var readers))
@@ -148,12 +149,11 @@ internal sealed class PermitTable
         }
     }
 
-    /// <summary>Forgets the readers that have stopped renewing.</summary>
-    public void Tidy(TimeSpan now)
+    private void ForgetFormerReaders(TimeSpan now)
     {
         foreach (var (reader, permit) in permits)
         {
-            if (now >= permit.ExpiresAt && permit.OpenRevocations.Count == 0)
+            if (now >= permit.ExpiresAt + PauseAfterSilence && permit.OpenRevocations.Count == 0)
             {
                 permit.IsVoid = true;
                 permits.Remove(reader);

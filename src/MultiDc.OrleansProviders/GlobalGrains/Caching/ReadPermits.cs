@@ -127,14 +127,6 @@ internal sealed partial class ReadPermits(
         return Task.WhenAll(grains.Select(RevokeAsync));
     }
 
-    public void Tidy()
-    {
-        lock (gate)
-        {
-            table.Tidy(Now);
-        }
-    }
-
     private Listing? TryList(Ownership ownership, ActivationReads reads, SiloLease lease, RelayedCall call)
     {
         // During a deployment, only the caller's version of the method may have the attribute.

@@ -1,10 +1,11 @@
 using System.Collections.Concurrent;
+using MultiDc.OrleansProviders.GlobalGrains.Caching;
 using MultiDc.OrleansProviders.GlobalGrains.Core;
 
 namespace MultiDc.OrleansProviders.GlobalGrains.Guard;
 
 /// <summary>The global activations of this silo. Each is here from before its claim until after its end.</summary>
-internal sealed class GlobalActivations(LocalSilo silo, GlobalGrainMetrics metrics)
+internal sealed class GlobalActivations(LocalSilo silo, ReadPermits permits, GlobalGrainMetrics metrics)
 {
     private const int DeactivationsAtOnce = 512;
     private static readonly TimeSpan DeactivationPatience = TimeSpan.FromSeconds(10);
@@ -54,6 +55,9 @@ internal sealed class GlobalActivations(LocalSilo silo, GlobalGrainMetrics metri
             metrics.Activations.Add(-1);
         }
     }
+
+    /// <summary>Completes when no other silo can use a cached result of the removed activations of these types.</summary>
+    public Task RevokeReadsAsync(Func<GrainType, bool> chosen) => permits.RevokeAllAsync(grain => chosen(grain.Type));
 
     /// <summary>
     /// A grain that is deactivating receives no calls, so a running call that needs a callback would never end. Each deactivation also
