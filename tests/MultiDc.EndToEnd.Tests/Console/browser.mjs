@@ -23,13 +23,16 @@ export async function withPage(name, address, test, allowed = [url]) {
   page.on('pageerror', error => faults.push(error.stack));
   page.on('request', request => allowed.some(one => request.url().startsWith(one)) || faults.push(`a request to ${request.url()}`));
 
-  // Requests fail while datacenters do, and the browser reports that as errors too.
-  page.on('console', line => line.type() === 'error' && !/net::ERR|status of 503/.test(line.text())
+  // Requests fail while datacenters do, and the browser reports that as errors too. A silo that stops answers open reads with 429.
+  page.on('console', line => line.type() === 'error' && !/net::ERR|status of (429|503)/.test(line.text())
     && faults.push(`${line.text()} at ${line.location().url}`));
   try {
     await page.goto(url + address);
     await test(page);
-    assert.deepEqual(faults, []);
+    if (faults.length > 0) {
+      // Without a stack trace, the faults are the last lines of the output, which the test summary shows.
+      throw Object.assign(new Error(), { stack: `the page has the faults ${JSON.stringify(faults)}` });
+    }
   } catch (error) {
     console.log(`the page has the faults ${JSON.stringify(faults)}, and says:\n${await page.locator('body').innerText()}`);
     await page.screenshot({ path: join(folder, `${name}-failed.png`), fullPage: true });
