@@ -101,6 +101,12 @@ public abstract class DelegatingMultiDcClient : IMultiDcClient, IBindableClient
         Inner.ScanAtLeastAsync(keyspace, keys, atLeast, timeout, cancellationToken);
 
     /// <inheritdoc/>
+    public virtual IAsyncEnumerable<KeyValueEntry> ScanSinceAsync(
+        string keyspace, KeyInterval keys, string written, Revision revision, TimeSpan? timeout = null,
+        CancellationToken cancellationToken = default) =>
+        Inner.ScanSinceAsync(keyspace, keys, written, revision, timeout, cancellationToken);
+
+    /// <inheritdoc/>
     public virtual Task<long> CountAsync(
         string keyspace, KeyInterval keys, TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
         Inner.CountAsync(keyspace, keys, timeout, cancellationToken);

@@ -15,6 +15,9 @@ internal sealed class AcquireAttempt(IMultiDcClient client, TimeProvider time, F
 {
     private static readonly TimeSpan LookTimeout = TimeSpan.FromMilliseconds(500);
 
+    // Without a majority, the batch and its undoing each take their whole time limit. A caller who has given up does not wait for that.
+    private static readonly TimeSpan UndoPatience = TimeSpan.FromSeconds(2);
+
     private LeaseId lease;
     private long leaseBegunAt;
     private bool mayHold;
@@ -22,8 +25,8 @@ internal sealed class AcquireAttempt(IMultiDcClient client, TimeProvider time, F
     // The place that an attempt with this lease may still get, because its outcome is unknown.
     private int? lostAt;
 
-    // The last batch that was to grant the lease itself, while it is not known to have failed.
-    private Task<WriteResult>? combined;
+    // The batch that was to grant the lease itself, while its outcome is not known. At most one is, see needsSeparateLease.
+    private CombinedWrite? combined;
     private bool needsSeparateLease;
     private bool hasLooked;
 
@@ -40,8 +43,8 @@ internal sealed class AcquireAttempt(IMultiDcClient client, TimeProvider time, F
     public Revision SeenAt { get; private set; }
 
     // An invalid time to live gets its explanation from a grant.
-    private bool MayCombine => lease.IsNone && !needsSeparateLease && ttl >= LeaseLimits.MinTtl && ttl <= LeaseLimits.MaxTtl
-        && client is IBindableClient { GrantsLeasesInBatches: true };
+    private bool MayCombine => lease.IsNone && !needsSeparateLease && !contest.GrantsLeaseSeparately
+        && ttl >= LeaseLimits.MinTtl && ttl <= LeaseLimits.MaxTtl && client is IBindableClient { GrantsLeasesInBatches: true };
 
     /// <returns>Why the outcome is not known. Null if a place was acquired, or others hold all places.</returns>
     public async Task<Rejected?> TryAsync(CancellationToken cancellationToken)
@@ -92,6 +95,11 @@ internal sealed class AcquireAttempt(IMultiDcClient client, TimeProvider time, F
         var left = contest.Places.Length;
         for (var place = Choose(seen); place is { } chosen && left > 0; left--)
         {
+            if (seen[chosen] is { } present && IsOfCombinedWrite(present))
+            {
+                return await TakeOwnAsync(chosen, present, cancellationToken).ConfigureAwait(false);
+            }
+
             var result = MayCombine ? await WriteCombinedAsync(chosen, cancellationToken).ConfigureAwait(false) : null;
             if (result is null or Rejected { Reason: RejectionReason.LeaseNotFound })
             {
@@ -142,7 +150,7 @@ internal sealed class AcquireAttempt(IMultiDcClient client, TimeProvider time, F
         if (combined is { } last)
         {
             combined = null;
-            await ((Task)UndoAsync(last)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await UndoAsync(last).WaitAsync(UndoPatience, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         await RevokeAsync().ConfigureAwait(false);
@@ -152,8 +160,9 @@ internal sealed class AcquireAttempt(IMultiDcClient client, TimeProvider time, F
     {
         // The write continues after a cancellation, because only its result names the lease to revoke.
         var sentAt = time.GetTimestamp();
-        combined = client.WriteAsync(contest.Keyspace, Acquiring(contest.Places[place], NewLease.Of(ttl)), null, CancellationToken.None);
-        var result = await combined.WaitAsync(cancellationToken).ConfigureAwait(false);
+        var write = client.WriteAsync(contest.Keyspace, Acquiring(contest.Places[place], NewLease.Of(ttl)), null, CancellationToken.None);
+        combined = new(contest.Places[place], sentAt, write);
+        var result = await write.WaitAsync(cancellationToken).ConfigureAwait(false);
         if (result is AppliedBatch { Succeeded: true } batch)
         {
             lease = new(batch.Revision.Value);
@@ -177,21 +186,25 @@ internal sealed class AcquireAttempt(IMultiDcClient client, TimeProvider time, F
         return result;
     }
 
-    // If this fails, the place is free again when its lease has expired.
-    private async Task UndoAsync(Task<WriteResult> write)
+    // If this fails, or the batch arrives even later, the place is free again when its lease has expired.
+    private async Task UndoAsync(CombinedWrite write)
     {
-        var result = await write.ConfigureAwait(false);
+        var key = write.Place.Key;
+        var result = await write.Result.ConfigureAwait(false);
         if (result is AppliedBatch { Succeeded: true } batch)
         {
-            lease = new(batch.Revision.Value);
+            await client.RevokeLeaseAsync(contest.Keyspace, key, new(batch.Revision.Value), ttl).ConfigureAwait(false);
         }
         else if (result is Unknown)
         {
-            await Task.WhenAll(contest.Places.Select(place => client.WriteAsync(
-                contest.Keyspace, BatchOperation.Of([When.ValueEquals(place.Key, owner)], [Do.Delete(place.Key)]), ttl)))
+            await client.WriteAsync(contest.Keyspace, BatchOperation.Of([When.ValueEquals(key, owner)], [Do.Delete(key)]), ttl)
                 .ConfigureAwait(false);
         }
     }
+
+    // Only a batch that grants a lease creates its key at the lease's own revision.
+    private bool IsOfCombinedWrite(KeyValueEntry entry) =>
+        combined is not null && entry.Lease.Value == entry.CreateRevision.Value && entry.ValueText() == owner;
 
     private async Task RevokeAsync()
     {
@@ -279,6 +292,16 @@ internal sealed class AcquireAttempt(IMultiDcClient client, TimeProvider time, F
 
     private async Task<Rejected?> TakeOwnAsync(int place, KeyValueEntry present, CancellationToken cancellationToken)
     {
+        if (combined is { } write && IsOfCombinedWrite(present))
+        {
+            await RevokeAsync().ConfigureAwait(false);
+            combined = null;
+            lease = present.Lease;
+            leaseBegunAt = write.SentAt;
+            mayHold = true;
+            await RenewIfOlderAsync(ttl / 2, cancellationToken).ConfigureAwait(false);
+        }
+
         if (present.Lease == lease)
         {
             // An earlier attempt has succeeded, but its answer was lost.
@@ -315,4 +338,6 @@ internal sealed class AcquireAttempt(IMultiDcClient client, TimeProvider time, F
     }
 
     private static Rejected ProblemOf(WriteResult result) => result as Rejected ?? new(RejectionReason.Unavailable, (result as Unknown)?.Detail ?? "");
+
+    private sealed record CombinedWrite(Place Place, long SentAt, Task<WriteResult> Result);
 }

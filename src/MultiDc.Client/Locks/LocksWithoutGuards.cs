@@ -27,7 +27,9 @@ internal sealed class LocksWithoutGuards(MultiDcLocks locks, LockOptions setting
         ? name
         : throw new ArgumentException($"a lock's name has 1 to {MaxNameBytes} bytes", nameof(name));
 
-    private async Task<IHeldLock?> TakeAsync(Contest contest, TimeSpan patience, CancellationToken cancellationToken) =>
-        await locks.AcquireAsync(contest with { RaisesGuard = false }, settings.TimeToLive, patience, settings.Holder, cancellationToken)
-            .ConfigureAwait(false);
+    private async Task<IHeldLock?> TakeAsync(Contest contest, TimeSpan patience, CancellationToken cancellationToken)
+    {
+        var unguarded = contest with { RaisesGuard = false, GrantsLeaseSeparately = settings.GrantsLeaseSeparately };
+        return await locks.AcquireAsync(unguarded, settings.TimeToLive, patience, settings.Holder, cancellationToken).ConfigureAwait(false);
+    }
 }

@@ -98,6 +98,10 @@ internal sealed class QueuedClient(IMultiDcClient inner, CallQueue queue, CallKi
         string keyspace, KeyInterval keys, WatchToken atLeast, TimeSpan? timeout, CancellationToken cancellationToken) =>
         ScanRangeAsync(keyspace, keys, false, timeout, cancellationToken);
 
+    public override IAsyncEnumerable<KeyValueEntry> ScanSinceAsync(
+        string keyspace, KeyInterval keys, string written, Revision revision, TimeSpan? timeout, CancellationToken cancellationToken) =>
+        ScanRangeAsync(keyspace, keys, false, timeout, cancellationToken);
+
     public override Task<long> CountAsync(string keyspace, KeyInterval keys, TimeSpan? timeout, CancellationToken cancellationToken) =>
         ScanRangeAsync(keyspace, keys, false, timeout, cancellationToken).LongCountAsync(cancellationToken).AsTask();
 

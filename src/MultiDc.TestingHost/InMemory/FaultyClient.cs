@@ -76,6 +76,13 @@ internal class FaultyClient(MultiDcClient real, ClientFaults faults) : Delegatin
         return ScanAsync(keyspace, keys.Prefix, entries, cancellationToken);
     }
 
+    public override IAsyncEnumerable<KeyValueEntry> ScanSinceAsync(
+        string keyspace, KeyInterval keys, string written, Revision revision, TimeSpan? timeout, CancellationToken cancellationToken)
+    {
+        var entries = Inner.ScanSinceAsync(keyspace, keys, written, revision, timeout, cancellationToken);
+        return ScanAsync(keyspace, keys.Prefix, entries, cancellationToken);
+    }
+
     public override async Task<long> CountAsync(string keyspace, KeyInterval keys, TimeSpan? timeout, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(keys);

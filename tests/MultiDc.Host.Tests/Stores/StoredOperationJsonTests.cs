@@ -22,6 +22,9 @@ public sealed class StoredOperationJsonTests
         Assert.Equal("""cas {"expect":null,"value":"v"}""", Text(new CompareAndSetOperation(Key, null, "v"u8.ToArray())));
         Assert.Equal("""forgetGuard {"guard":"l","token":5}""", Text(new ForgetGuardOperation(Key) { Guard = new("l", 5) }));
         Assert.Equal("""grantLease {"ttlMilliseconds":5000}""", Text(new GrantLeaseOperation(Key, TimeSpan.FromSeconds(5))));
+        Assert.Equal(
+            """batch {"if":[],"then":[{"op":"get","key":"k"}],"else":[],"ttlMilliseconds":5000}""",
+            Text(BatchOperation.Of(null, [Do.Get("k")]) with { Grant = new(Key, TimeSpan.FromSeconds(5)) }));
         Assert.Equal("""keepAlive {"leases":[7,8]}""", Text(new KeepAliveOperation(Key, [new(7), new(8)])));
         Assert.Equal("""revokeLease {"lease":7}""", Text(new RevokeLeaseOperation(Key, new(7))));
         Assert.Equal(

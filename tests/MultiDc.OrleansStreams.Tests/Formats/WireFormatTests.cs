@@ -31,13 +31,14 @@ public sealed class WireFormatTests(UnstartedHosts hosts) : IClassFixture<Unstar
             new StreamReply(ReplyStatus.Full) { IsBacklogged = true },
             new Delivery(Orders.Text, Cart, 1, new(2, 3), []) { Parked = new(1, 2), ParkedLater = [new(2, 3)] },
             new DeliveryReply(DeliveryStatus.Failed) { IsUnreadable = true },
+            new StreamRequest.Collect("{cart/ada}") { Revision = 7 },
         ];
 
         Golden.Check("messages-2.txt", [.. messages.Select(one => Golden.TextOf(serializer.SerializeToArray(one)))]);
 
-        // Release 0.5.0 wrote these, without the members that the last three messages set.
+        // Release 0.5.0 wrote these, without the members that the last four messages set.
         var released = Golden.Read("messages-1.txt").Select(one => serializer.Deserialize<object>(one));
-        Assert.All(messages[..^3].Zip(released), static pair => Assert.Equivalent(pair.First, pair.Second, strict: true));
+        Assert.All(messages[..^4].Zip(released), static pair => Assert.Equivalent(pair.First, pair.Second, strict: true));
         Assert.All(messages, one => Assert.Equivalent(one, serializer.Deserialize<object>(serializer.SerializeToArray(one)), strict: true));
     }
 

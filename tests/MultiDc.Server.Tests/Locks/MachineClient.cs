@@ -18,6 +18,9 @@ internal enum WriteFate
 
     /// <summary>It never arrives.</summary>
     RequestLost,
+
+    /// <summary>A leader of release 0.5.0 gets a batch with a <see cref="NewLease"/>.</summary>
+    LeaseNotFound,
 }
 
 /// <summary>A system in memory with one shard, which tests drive step by step, and look into. Several clients may share it.</summary>
@@ -149,7 +152,24 @@ internal sealed class MachineClient : FaultyClient, IMultiDcClient, IBindableCli
     /// <summary>How many reads were asked for.</summary>
     public int Reads { get; private set; }
 
+    public int LinearizableReads { get; private set; }
+
+    /// <summary>False as beside a silo of release 0.5.0.</summary>
+    public bool GrantsLeasesInBatches { get; set; } = true;
+
+    /// <summary>True if the local replica is so far behind that it has no keys.</summary>
+    public bool HasEmptyReplica { get; set; }
+
     IMultiDcClient IBindableClient.BindToFirstKeyspace() => this;
+
+    public override Task<ReadResult> GetAsync(
+        string keyspace, ReadOnlyMemory<byte> key, ReadLevel level, TimeSpan? timeout, CancellationToken cancellationToken)
+    {
+        LinearizableReads += level == ReadLevel.Linearizable ? 1 : 0;
+        return HasEmptyReplica && level.Minimum is not null
+            ? Task.FromResult<ReadResult>(new ReadServed(null, new(1)))
+            : base.GetAsync(keyspace, key, level, timeout, cancellationToken);
+    }
 
     public new async IAsyncEnumerable<WatchBatch> WatchAsync(
         string keyspace, WatchFilter filter, WatchStart start = default, TimeSpan? timeout = null,
@@ -178,6 +198,11 @@ internal sealed class MachineClient : FaultyClient, IMultiDcClient, IBindableCli
     private async Task<WriteResult> RunAsync(WriteOperation operation, Func<Task<WriteResult>> send)
     {
         var fate = Fate(operation);
+        if (fate == WriteFate.LeaseNotFound)
+        {
+            return new Rejected(RejectionReason.LeaseNotFound, "no such lease");
+        }
+
         var result = fate == WriteFate.RequestLost ? null : await send().ConfigureAwait(false);
         if (result is not (null or Rejected { Reason: RejectionReason.InvalidArgument }))
         {

@@ -127,6 +127,22 @@ public sealed class HeldBackApplyTests : IDisposable
         Assert.Equal(index, Pump.Status.Applied);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_batch_waits_unless_it_grants_a_lease(bool grants)
+    {
+        var key = Writes.Bytes("k");
+        var put = new PutOperation(key, key) { Lease = grants ? NewLease.Of(TimeSpan.FromMinutes(1)) : default };
+        var batch = Serving.ClientRequests.WithGrant(BatchOperation.Of(null, [put]));
+        group.Network.Rule = static parcel => parcel.Message is HeartbeatRequest ? Fate.Drop : Fate.Deliver;
+
+        group.Settled(PumpGroup.Propose(leader, new WriteCommand(session, new(++sequence), batch)));
+        Put(1);
+
+        Assert.Equal(grants ? 0UL : 1UL, HeldBack);
+    }
+
     [Fact]
     public void After_a_crash_a_follower_with_an_old_commit_hint_reads_nothing_older_than_before()
     {

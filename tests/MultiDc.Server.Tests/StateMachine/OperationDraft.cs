@@ -52,7 +52,18 @@ internal static class OperationDraft
         _ => new KeepAliveOperation(key, [.. leases]),
     });
 
-    private static readonly Gen<WriteOperation> Operation = Gen.Select(Gen.Int[0, 11], Step, Batch, Key, Value, LeaseOperation).Select(static (kind, step, batch, key, value, lease) => kind switch
+    // Without the grant, the batch is what a leader logs beside an earlier silo.
+    private static readonly Gen<WriteOperation> BatchWithLease = Gen.Select(Batch, Key, Gen.Int[0, 5]).Select(static (plain, key, kind) =>
+    {
+        var grant = new GrantLeaseOperation(key, TimeSpan.FromSeconds(kind)) { Owner = kind == 1 ? new("shop", IsLimited: true) : null };
+        var batch = (BatchOperation)plain;
+        var put = new PutOperation(key, Bytes("holder")) { Lease = NewLease.Of(grant.Ttl) };
+        return (WriteOperation)(batch with { Then = [put, .. batch.Then], Grant = kind == 0 ? null : grant });
+    });
+
+    private static readonly Gen<WriteOperation> AnyBatch = Gen.OneOf(Batch, Batch, BatchWithLease);
+
+    private static readonly Gen<WriteOperation> Operation = Gen.Select(Gen.Int[0, 11], Step, AnyBatch, Key, Value, LeaseOperation).Select(static (kind, step, batch, key, value, lease) => kind switch
     {
         < 3 => batch,
         3 => new CompareAndSetOperation(key, value, value),

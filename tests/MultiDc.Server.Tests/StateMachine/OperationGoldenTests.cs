@@ -11,6 +11,13 @@ public sealed class OperationGoldenTests
     private const string Session = "0807060504030201" + "0900000000000000";
     private const string NoGuard = "FFFFFFFF";
     private const string Key = "03000000" + "6B6579";
+    private const string Acquisition =
+        Key + "00000000" + "01000000" + "0B" + Key + "E803000000000050" + "0100000076" + "00000000";
+
+    private static readonly GrantLeaseOperation Grant = new(Bytes("key"), TimeSpan.FromSeconds(1));
+
+    private static readonly BatchOperation Acquiring =
+        BatchOperation.Of(null, [new PutOperation(Bytes("key"), Bytes("v")) { Lease = NewLease.Of(Grant.Ttl) }]);
 
     private static readonly Dictionary<string, (WriteOperation Operation, string Hex)> Operations = new()
     {
@@ -23,6 +30,11 @@ public sealed class OperationGoldenTests
         ["grant to a user"] = (
             new GrantLeaseOperation(Bytes("key"), TimeSpan.FromSeconds(1)) { Owner = new("shop", IsLimited: true) },
             "0211" + Session + NoGuard + Key + "E803000000000000" + "01" + "04000000" + "73686F70"),
+        ["batch with a grant"] = (
+            Acquiring with { Grant = Grant }, "021B" + Session + NoGuard + Acquisition + "0C" + Key + "E803000000000000"),
+        ["batch with a grant to a user"] = (
+            Acquiring with { Grant = Grant with { Owner = new("shop", IsLimited: true) } },
+            "021B" + Session + NoGuard + Acquisition + "11" + Key + "E803000000000000" + "01" + "04000000" + "73686F70"),
         ["keep alive"] = (new KeepAliveOperation(Bytes("key"), [new(5), new(258)]), "020D" + Session + NoGuard + Key + "02000000" + "0500000000000000" + "0201000000000000"),
         ["revoke"] = (new RevokeLeaseOperation(Bytes("key"), new(5)), "020E" + Session + NoGuard + Key + "0500000000000000"),
         ["bound put"] = (new PutOperation(Bytes("key"), Bytes("v")) { Lease = new(5) }, "020B" + Session + NoGuard + Key + "0500000000000000" + "0100000076"),

@@ -127,6 +127,7 @@ internal sealed partial class OperationTwin(HashRange range)
         if (result.StartsWith('!'))
         {
             entries = before;
+            leases.Remove(index);
             guards.Clear();
             foreach (var (name, token) in guardsBefore)
             {
@@ -153,9 +154,15 @@ internal sealed partial class OperationTwin(HashRange range)
     {
         var holds = batch.If.All(Holds);
         var results = new List<string>();
+        if (holds && batch.Grant is { } grant)
+        {
+            leases[index] = new(grant.Ttl, index);
+        }
+
         foreach (var step in holds ? batch.Then : batch.Else)
         {
-            results.Add(One(index, step));
+            var isBound = leases.ContainsKey(index) && step is PutOperation put && NewLease.Is(put.Lease);
+            results.Add(One(index, isBound ? (PutOperation)step with { Lease = new(index) } : step));
             if (results[^1].StartsWith('!'))
             {
                 return results[^1];

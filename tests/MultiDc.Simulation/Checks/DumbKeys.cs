@@ -59,6 +59,7 @@ internal sealed class DumbKeys
             }
 
             touched.Clear();
+            Leases.Remove(index);
             Guards.Clear();
             Array.ForEach(guardsBefore, one => Guards.Add(one.Key, one.Value));
         }
@@ -100,9 +101,15 @@ internal sealed class DumbKeys
     {
         var holds = batch.If.All(compare => Holds(compare, Entries.GetValueOrDefault(Text(compare.Key))));
         var results = new List<string>();
+        if (holds && batch.Grant is { } grant)
+        {
+            One(index, grant);
+        }
+
         foreach (var step in holds ? batch.Then : batch.Else)
         {
-            var (text, isRefused) = One(index, step);
+            var isBound = Leases.ContainsKey(index) && step is PutOperation put && NewLease.Is(put.Lease);
+            var (text, isRefused) = One(index, isBound ? (PutOperation)step with { Lease = new(index) } : step);
             if (isRefused)
             {
                 return (text, true);

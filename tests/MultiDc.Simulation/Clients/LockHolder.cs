@@ -25,18 +25,19 @@ internal sealed class LockHolder(Coordination coordination, CoordinatedClient cl
         while (true)
         {
             await coordination.PauseAsync(random);
-            if (!await GrantAsync())
+            var grantsInBatch = coordination.World.Plan.Seed > RunPlan.LastSeedOfTests && random.OneIn(2);
+            if (!grantsInBatch && !await GrantAsync())
             {
                 continue;
             }
 
-            if (await AcquireAsync() is { } token)
+            if (await AcquireAsync(grantsInBatch) is { } token)
             {
                 await HoldAsync(token);
             }
 
             // Else it ends by itself.
-            if (random.OneIn(2))
+            if (random.OneIn(2) && !lease.IsNone)
             {
                 await client.WriteAsync(new RevokeLeaseOperation(LockKey, lease));
             }
@@ -55,11 +56,21 @@ internal sealed class LockHolder(Coordination coordination, CoordinatedClient cl
         return true;
     }
 
-    private async Task<ulong?> AcquireAsync()
+    private async Task<ulong?> AcquireAsync(bool grantsInBatch)
     {
-        var bound = new PutOperation(LockKey, Encoding.UTF8.GetBytes(client.ToString())) { Lease = lease };
-        var outcome = await client.WriteAsync(BatchOperation.Of(
-            [Compare.Absent(LockKey)], [bound, new FenceOperation(LockKey, GuardName)], [new GetOperation(LockKey)]));
+        var askedAt = coordination.World.Events.Now;
+        var bound = new PutOperation(LockKey, Encoding.UTF8.GetBytes(client.ToString()))
+        {
+            Lease = grantsInBatch ? NewLease.Of(coordination.Plan.Ttl) : lease,
+        };
+        var outcome = await client.WriteAsync(Server.Serving.ClientRequests.WithGrant(BatchOperation.Of(
+            [Compare.Absent(LockKey)], [bound, new FenceOperation(LockKey, GuardName)], [new GetOperation(LockKey)])));
+        if (grantsInBatch)
+        {
+            lease = outcome is AppliedBatch { Succeeded: true } granted ? new(granted.Revision.Value) : default;
+            renewedAt = askedAt;
+        }
+
         if (outcome is Rejected { Reason: RejectionReason.LeaseNotFound })
         {
             SawTheEnd("it is not found");

@@ -15,10 +15,10 @@ internal sealed class GrainWorld : ModelWorld
     public static readonly GrainId[] Grains =
         [GrainId.Create("cart", "0"), GrainId.Create("cart", "1"), GrainId.Create("stock", "2"), GrainId.Create("stock", "3")];
 
-    public GrainWorld(ulong seed, TextWriter? log)
+    public GrainWorld(ulong seed, TextWriter? log, GrainRunPlan? plan = null)
         : base(seed, log)
     {
-        Plan = GrainRunPlan.Draw(seed, Random.Branch(1));
+        Plan = plan ?? GrainRunPlan.Draw(seed, Random.Branch(1));
         Ledger = new(this);
         CachedReads = new(this);
         Store.LeaseExpired += Ledger.CheckLeases;
@@ -41,7 +41,7 @@ internal sealed class GrainWorld : ModelWorld
 
     public override TimeSpan ReplicaLag => Plan.ReplicaLag;
 
-    public override TimeSpan NextLatency() => Random.Between(Plan.Latency / 10, Plan.Latency);
+    public override TimeSpan NextLatency() => FixedLatency ?? Random.Between(Plan.Latency / 10, Plan.Latency);
 
     public ModelSilo? PickSilo() => Silos.FindAll(static silo => !silo.Clock.IsKilled) is [_, ..] live ? Random.Pick(live) : null;
 }

@@ -44,6 +44,13 @@ internal sealed class ModelStore(ModelWorld world)
 
     public KeyValueEntry[] Scan(KeyInterval keys) => [.. entries.Values.Where(entry => keys.Contains(entry.Key.Span))];
 
+    /// <inheritdoc cref="FindOld"/>
+    public KeyValueEntry[] ScanOld(KeyInterval keys, TimeSpan time, Revision atLeast) =>
+    [
+        .. entries.Keys.Union(history.Keys).Order(StringComparer.Ordinal).Select(Encoding.UTF8.GetBytes).Where(key => keys.Contains(key))
+            .Select(key => FindOld(key, time, atLeast)).OfType<KeyValueEntry>(),
+    ];
+
     public WriteResult Write(WriteOperation operation)
     {
         Revision = new(Revision.Value + 1);
@@ -78,6 +85,9 @@ internal sealed class ModelStore(ModelWorld world)
     {
         entries.Clear();
         Array.ForEach(backup, entry => Write(new PutOperation(entry.Key, entry.Value)));
+
+        // No replica of the restored keyspace has an earlier state.
+        history.Clear();
     }
 
     // Stream events follow a line of text.

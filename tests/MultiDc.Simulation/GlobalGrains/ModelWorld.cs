@@ -18,5 +18,8 @@ internal abstract class ModelWorld : PooledWorld
     /// <summary>How far the replicas are behind that serve reads without a confirmation.</summary>
     public virtual TimeSpan ReplicaLag => TimeSpan.Zero;
 
+    /// <summary>If set, each message between datacenters takes this long, and the local replica answers at once.</summary>
+    public TimeSpan? FixedLatency { get; init; }
+
     public abstract TimeSpan NextLatency();
 }

@@ -27,21 +27,19 @@ internal sealed class StoreConnection(ModelWorld world, SiloClock clock) : Fault
         string keyspace, ReadOnlyMemory<byte> key, ReadLevel level, TimeSpan? timeout, CancellationToken cancellationToken) =>
         AskAsync<ReadResult>(
             () => new ReadServed(Read(key, level), world.Store.Revision), new ReadRejected(RejectionReason.Unavailable, NoAnswer),
-            timeout, cancellationToken);
+            timeout, cancellationToken, isLocal: level.Minimum is not null);
 
     public Task<WriteResult> WriteAsync(
         string keyspace, WriteOperation operation, TimeSpan? timeout, CancellationToken cancellationToken) =>
         AskAsync<WriteResult>(() => Write(operation), new Unknown(NoAnswer), timeout, cancellationToken);
 
-    public async IAsyncEnumerable<KeyValueEntry> ScanRangeAsync(
-        string keyspace, KeyInterval keys, bool backwards, TimeSpan? timeout, [EnumeratorCancellation] CancellationToken cancellationToken)
-    {
-        var found = await AskAsync<KeyValueEntry[]?>(() => world.Store.Scan(keys), null, timeout, cancellationToken);
-        foreach (var entry in found ?? throw new MultiDcUnavailableException(RejectionReason.Unavailable, NoAnswer))
-        {
-            yield return entry;
-        }
-    }
+    public IAsyncEnumerable<KeyValueEntry> ScanRangeAsync(
+        string keyspace, KeyInterval keys, bool backwards, TimeSpan? timeout, CancellationToken cancellationToken) =>
+        ScanAsync(keys, null, timeout, cancellationToken);
+
+    public IAsyncEnumerable<KeyValueEntry> ScanSinceAsync(
+        string keyspace, KeyInterval keys, string written, Revision revision, TimeSpan? timeout, CancellationToken cancellationToken) =>
+        ScanAsync(keys, revision, timeout, cancellationToken);
 
     public IAsyncEnumerable<WatchBatch> WatchAsync(
         string keyspace, WatchFilter filter, WatchStart start, TimeSpan? timeout, CancellationToken cancellationToken)
@@ -111,6 +109,30 @@ internal sealed class StoreConnection(ModelWorld world, SiloClock clock) : Fault
             ? world.Store.FindOld(key, world.Now - world.ReplicaLag, revision)
             : world.Store.Find(key);
 
+    private async IAsyncEnumerable<KeyValueEntry> ScanAsync(
+        KeyInterval keys, Revision? atLeast, TimeSpan? timeout, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var found = await AskAsync<KeyValueEntry[]?>(Scan, null, timeout, cancellationToken, isLocal: atLeast is not null);
+        foreach (var entry in found ?? throw new MultiDcUnavailableException(RejectionReason.Unavailable, NoAnswer))
+        {
+            yield return entry;
+        }
+
+        KeyValueEntry[] Scan() => atLeast is { } revision && world.ReplicaLag > TimeSpan.Zero
+            ? world.Store.ScanOld(keys, world.Now - world.ReplicaLag, revision)
+            : world.Store.Scan(keys);
+    }
+
+    private TimeSpan? NextDelay(bool isLocal)
+    {
+        if (world.FixedLatency is not { } latency)
+        {
+            return NextDelay();
+        }
+
+        return isLocal ? TimeSpan.Zero : latency;
+    }
+
     private WriteResult Write(WriteOperation operation)
     {
         var result = world.Now < RejectsWritesUntil ? new Rejected(RejectionReason.Unavailable, "no leader") : world.Store.Write(operation);
@@ -122,12 +144,12 @@ internal sealed class StoreConnection(ModelWorld world, SiloClock clock) : Fault
         return result;
     }
 
-    private Task<T> AskAsync<T>(Func<T> serve, T unanswered, TimeSpan? timeout, CancellationToken cancellationToken)
+    private Task<T> AskAsync<T>(Func<T> serve, T unanswered, TimeSpan? timeout, CancellationToken cancellationToken, bool isLocal = false)
     {
         cancellationToken.ThrowIfCancellationRequested();
         var answer = new TaskCompletionSource<T>();
         clock.Post(timeout ?? DefaultTimeout, () => answer.TrySetResult(unanswered));
-        if (NextDelay() is { } there)
+        if (NextDelay(isLocal) is { } there)
         {
             world.Events.After(there, Arrive);
         }
@@ -142,7 +164,7 @@ internal sealed class StoreConnection(ModelWorld world, SiloClock clock) : Fault
                 world.Note(late.Succeeded ? "LateWriteLanded" : "LateWriteRefused");
             }
 
-            if (NextDelay() is { } back)
+            if (NextDelay(isLocal) is { } back)
             {
                 clock.Post(back, () => answer.TrySetResult(result));
             }

@@ -83,7 +83,9 @@ internal sealed class ApplicationGrain : ClaimedActivation
 
     private async Task<bool> TryLoadAsync()
     {
-        var read = Silo.Keyspace.Queued.GetEntryAsync(stateKey);
+        // As StateFence decides it.
+        var level = World.Plan.HasFencedStates ? ReadLevel.AtLeast(ClaimKey, new(Claim)) : ReadLevel.Linearizable;
+        var read = Silo.Keyspace.Queued.WithReadLevel(level).GetEntryAsync(stateKey);
         if (await read.FailureAsync() is { } failure)
         {
             Deactivate(failure.Message);

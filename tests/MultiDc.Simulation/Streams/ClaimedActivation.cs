@@ -25,6 +25,9 @@ internal abstract class ClaimedActivation
 
     public ulong Claim { get; }
 
+    /// <summary>False while its claim is on the way. That takes time only with a fixed latency.</summary>
+    public bool HasStarted { get; set; }
+
     public bool HasClaim => Silo.Lease == lease && !Deactivated.IsCompleted;
 
     protected StreamWorld World { get; }

@@ -14,6 +14,7 @@ internal sealed class ModelOrleans(StreamWorld world)
 {
     private static readonly TimeSpan LeaseTime = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan ForwardingPause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan ClaimPause = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan DeliveryTimeout = TimeSpan.FromHours(2);
 
     private readonly List<StreamProcess> leased = [];
@@ -77,7 +78,12 @@ internal sealed class ModelOrleans(StreamWorld world)
 
         void Route()
         {
-            if (FindOrActivate(grain) is TGrain target)
+            var owner = FindOrActivate(grain);
+            if (owner is { HasStarted: false })
+            {
+                world.Events.After(ClaimPause, Route);
+            }
+            else if (owner is TGrain target)
             {
                 Enter(target.Silo, () => world.Watch(ServeAsync(target)));
             }
@@ -196,7 +202,21 @@ internal sealed class ModelOrleans(StreamWorld world)
 
         owner = grain.Type == StreamGrains.Type ? new ModelStream(world, silo, grain) : new ApplicationGrain(world, silo, grain);
         Owners[grain] = owner;
-        owner.Start();
+        if (world.FixedLatency is { } latency)
+        {
+            world.Events.After(2 * latency, Start);
+        }
+        else
+        {
+            Start();
+        }
+
         return owner;
+
+        void Start()
+        {
+            owner.HasStarted = true;
+            owner.Start();
+        }
     }
 }

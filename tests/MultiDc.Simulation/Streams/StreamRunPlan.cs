@@ -5,7 +5,10 @@ namespace MultiDc.Simulation.Streams;
 /// <summary>What a seed has drawn. Times and limits are far smaller than the product's defaults, so short runs reach them.</summary>
 internal sealed record StreamRunPlan
 {
-    public StreamRunPlan(RunRandom random)
+    /// <summary>In earlier seeds, every read returns the newest state.</summary>
+    private const ulong FirstSeedWithLaggingReplicas = 200_000;
+
+    public StreamRunPlan(ulong seed, RunRandom random)
     {
         Streams = random.Next(1, 4);
         Steps = random.Next(20, 80);
@@ -27,10 +30,11 @@ internal sealed record StreamRunPlan
         ParkPoisonEvents = !random.OneIn(6);
         IdleTimeout = TimeSpan.FromMilliseconds(random.PickOf(0, 500, 5_000));
         ScanPeriod = TimeSpan.FromSeconds(random.PickOf(5, 30));
+        ReplicaLag = TimeSpan.FromMilliseconds(seed < FirstSeedWithLaggingReplicas ? 0 : random.PickOf(30, 300, 3_000, 60_000));
     }
 
     /// <summary>A grain forwards the events of each stream to the next one, through its outbox.</summary>
-    public int Streams { get; }
+    public int Streams { get; init; }
 
     public int Steps { get; }
 
@@ -38,10 +42,10 @@ internal sealed record StreamRunPlan
 
     public TimeSpan Latency { get; }
 
-    public TimeSpan CallTimeout { get; }
+    public TimeSpan CallTimeout { get; init; }
 
     /// <summary>True if processes, the network and the store never fail.</summary>
-    public bool IsCalm { get; }
+    public bool IsCalm { get; init; }
 
     public bool HasRestore { get; }
 
@@ -50,28 +54,31 @@ internal sealed record StreamRunPlan
     /// <summary>True if a former owner continues to write and deliver for some seconds after the end of its lease.</summary>
     public bool HasZombies { get; }
 
-    public bool HasPoison { get; }
+    public bool HasPoison { get; init; }
 
     /// <summary>False if only ETags protect the states, as for grains that are not global.</summary>
-    public bool HasFencedStates { get; }
+    public bool HasFencedStates { get; init; }
 
-    public bool RewindsOnActivation { get; }
+    public bool RewindsOnActivation { get; init; }
 
     public TimeSpan Retention { get; }
 
     public TimeSpan AbsentSubscriberRetention { get; }
 
-    public long MaxBacklogBytes { get; }
+    public long MaxBacklogBytes { get; init; }
 
-    public long BufferBytes { get; }
+    public long BufferBytes { get; init; }
 
     public bool WaitForAbsentSubscribers { get; }
 
     public bool ParkPoisonEvents { get; }
 
-    public TimeSpan IdleTimeout { get; }
+    public TimeSpan IdleTimeout { get; init; }
 
-    public TimeSpan ScanPeriod { get; }
+    public TimeSpan ScanPeriod { get; init; }
+
+    /// <inheritdoc cref="GlobalGrains.ModelWorld.ReplicaLag"/>
+    public TimeSpan ReplicaLag { get; }
 
     public MultiDcStreamOptions ToOptions(TimeProvider time, Func<Guid> newId) => new()
     {

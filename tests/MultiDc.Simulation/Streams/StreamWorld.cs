@@ -12,10 +12,10 @@ internal sealed class StreamWorld : ModelWorld
 
     public static readonly StreamKeys Keys = new(GrainWorld.Keys);
 
-    public StreamWorld(ulong seed, TextWriter? log)
+    public StreamWorld(ulong seed, TextWriter? log, StreamRunPlan? plan = null)
         : base(seed, log)
     {
-        Plan = new(Random.Branch(1));
+        Plan = plan ?? new(seed, Random.Branch(1));
         Orleans = new(this);
         Streams = [.. Enumerable.Range(0, Plan.Streams).Select(number => new StreamLedger(this, number))];
         for (var i = 1; i < Streams.Length; i++)
@@ -23,7 +23,7 @@ internal sealed class StreamWorld : ModelWorld
             Streams[i - 1].AddSubscription(GrainId.Create("forwarder", $"{i}"), cluster: null).ForwardsTo = Streams[i];
         }
 
-        if (Random.OneIn(2))
+        if (plan is not null || Random.OneIn(2))
         {
             Streams[^1].AddSubscription(GrainId.Create("reader", "implicit"), cluster: null);
         }
@@ -43,7 +43,10 @@ internal sealed class StreamWorld : ModelWorld
     /// <summary>True once no new fault begins.</summary>
     public bool IsHealing { get; set; }
 
-    public override TimeSpan NextLatency() => Random.Between(Plan.Latency / 10, Plan.Latency);
+    public override TimeSpan ReplicaLag => Plan.ReplicaLag;
+
+    /// <summary>With a fixed latency, all processes are in one datacenter.</summary>
+    public override TimeSpan NextLatency() => FixedLatency is null ? Random.Between(Plan.Latency / 10, Plan.Latency) : TimeSpan.Zero;
 
     public Guid NewId() => new(Random.Next(int.MaxValue), 0, 0, BitConverter.GetBytes((long)NextNumber()));
 

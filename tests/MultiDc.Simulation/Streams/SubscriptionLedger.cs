@@ -12,6 +12,8 @@ internal sealed class SubscriptionLedger(StreamWorld world, StreamLedger stream,
 
     public StreamLedger Stream => stream;
 
+    public TimeSpan LastHandledAt { get; private set; }
+
     public Subscriber Subscriber => subscriber;
 
     public GrainId Consumer { get; init; }
@@ -73,6 +75,7 @@ internal sealed class SubscriptionLedger(StreamWorld world, StreamLedger stream,
     public void NoteHandled(long epoch, SentEvent handled)
     {
         world.Note("Handled", this, handled);
+        LastHandledAt = world.Now;
         CheckPassed(epoch, handled.Position with { Index = handled.Position.Index - 1 });
         done[epoch] = Position.Max(done[epoch], handled.Position);
     }
