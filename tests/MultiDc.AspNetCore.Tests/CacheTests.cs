@@ -265,6 +265,38 @@ public sealed class CacheTests : IDisposable
         Assert.Equal([1], await cache.GetAsync("a"));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_request_waits_for_a_read_and_a_write_if_it_changes_its_session_and_for_a_read_if_it_ignores_it(bool changes)
+    {
+        await cache.SetAsync("a", [1], Sliding);
+        clock.Advance(Window / 4);
+        var requests = new List<string>();
+        var slide = HoldWrites(1);
+        process.Faults.OnRead = (_, _) =>
+        {
+            requests.Add("read");
+            return null;
+        };
+        process.Faults.OnWrite = (_, _) =>
+        {
+            requests.Add("write");
+            return null;
+        };
+
+        await (changes ? cache.GetAsync("a") : cache.RefreshAsync("a")).WaitAsync(Eventually.Patience);
+        await Eventually.HoldsAsync(() => slide.Count == 1);
+        if (changes)
+        {
+            await cache.SetAsync("a", [2], Sliding).WaitAsync(Eventually.Patience);
+        }
+
+        // The first write is the slide, which has not been answered.
+        Assert.Equal(changes ? ["read", "write", "write"] : ["read", "write"], requests);
+        await slide.LetGoAsync();
+    }
+
     [Fact]
     public async Task A_late_slide_does_not_revive_a_removed_entry()
     {

@@ -51,5 +51,15 @@ public sealed class RoundTripTests(World world) : WorldTests(world)
         Assert.Equal([true, false], LevelsOf(stateKey).Select(static level => level.IsLocal));
     }
 
+    [Fact]
+    public async Task A_transaction_of_two_cold_grains_needs_no_linearizable_read()
+    {
+        await TransferAsync("us", "us", "asia", 100);
+
+        var levels = World.Reads.Where(read => read.Key.Contains(Key, StringComparison.Ordinal)).ToArray();
+        Assert.NotEmpty(levels);
+        Assert.All(levels, static read => Assert.True(read.Level.IsLocal, read.Key));
+    }
+
     private IEnumerable<ReadLevel> LevelsOf(string key) => World.Reads.Where(read => read.Key == key).Select(static read => read.Level);
 }

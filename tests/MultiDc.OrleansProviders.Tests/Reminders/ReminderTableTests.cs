@@ -47,6 +47,27 @@ public sealed class ReminderTableTests : ProviderTests
     }
 
     [Fact]
+    public async Task A_registration_is_one_write_and_the_listing_of_a_grain_is_one_scan()
+    {
+        var requests = new List<string>();
+        Faults.OnWrite = (_, _) =>
+        {
+            requests.Add("write");
+            return null;
+        };
+        Faults.OnRead = (_, _) =>
+        {
+            requests.Add("read");
+            return null;
+        };
+
+        await table.UpsertRow(Row(Ada));
+        Assert.Single((await table.ReadRows(Ada)).Reminders);
+
+        Assert.Equal(["write", "read"], requests);
+    }
+
+    [Fact]
     public async Task Parallel_upserts_get_different_ETags()
     {
         var etags = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => Task.Run(() => table.UpsertRow(Row(Ada)))));

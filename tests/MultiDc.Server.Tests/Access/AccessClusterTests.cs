@@ -90,6 +90,22 @@ public sealed class AccessClusterTests(AccessCluster shared)
     }
 
     [Fact]
+    public async Task The_lease_that_a_batch_grants_belongs_to_its_user()
+    {
+        await GrantAsync(new("carl", Keyspace, "eu/", AccessRight.Write));
+        await GrantAsync(new("dora", Keyspace, "eu/", AccessRight.Write));
+        await KnowReleasesAsync();
+        var carl = ClientOf("carl");
+        var put = new PutOperation(Bytes("eu/{batch}"), Bytes("1")) { Lease = NewLease.Of(TimeSpan.FromMinutes(5)) };
+
+        var lease = new LeaseId(Assert.IsType<AppliedBatch>(await carl.BatchAsync(Keyspace, null, [put])).Revision.Value);
+
+        Assert.Equal(RejectionReason.AccessDenied, ReasonOf(await ClientOf("dora").RevokeLeaseAsync(Keyspace, "eu/{batch}", lease)));
+        Assert.IsType<Applied>(await carl.RevokeLeaseAsync(Keyspace, "eu/{batch}", lease));
+        Assert.Equal(RejectionReason.AccessDenied, ReasonOf(await carl.BatchAsync(Keyspace, null, [put with { Key = Bytes("us/{b}") }])));
+    }
+
+    [Fact]
     public async Task A_lease_serves_its_owner_and_those_who_write_the_whole_keyspace()
     {
         await GrantAsync(new("ann", Keyspace, "eu/", AccessRight.Write));

@@ -118,7 +118,7 @@ public sealed class OneCommitTests : IDisposable
         {
             if (one is GrantLeaseOperation)
             {
-                shard.Write(Serving.ClientRequests.WithGrant(late!));
+                shard.Write(Server.Serving.ClientRequests.WithGrant(late!));
             }
 
             late ??= one;

@@ -134,7 +134,7 @@ public sealed class HeldBackApplyTests : IDisposable
     {
         var key = Writes.Bytes("k");
         var put = new PutOperation(key, key) { Lease = grants ? NewLease.Of(TimeSpan.FromMinutes(1)) : default };
-        var batch = Serving.ClientRequests.WithGrant(BatchOperation.Of(null, [put]));
+        var batch = Server.Serving.ClientRequests.WithGrant(BatchOperation.Of(null, [put]));
         group.Network.Rule = static parcel => parcel.Message is HeartbeatRequest ? Fate.Drop : Fate.Deliver;
 
         group.Settled(PumpGroup.Propose(leader, new WriteCommand(session, new(++sequence), batch)));
