@@ -51,7 +51,7 @@ public sealed class ScanSinceTests : IDisposable
     [Fact]
     public async Task Each_page_is_checked()
     {
-        localRevision = static request => request.After is null ? 5UL : 4UL;
+        localRevision = static request => IsFirstPage(request) ? 5UL : 4UL;
         Assert.Equal("a fresh", await ScanAsync(client));
     }
 
@@ -87,12 +87,14 @@ public sealed class ScanSinceTests : IDisposable
         return string.Join(' ', await entries.Select(static entry => entry.ValueText()).ToArrayAsync());
     }
 
+    private static bool IsFirstPage(ScanRequest request) => request.After is not { IsEmpty: false };
+
     private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
 
     // Two keys, each on its own page.
     private ScanReply Serve(DatacenterId at, ScanRequest request)
     {
-        var isFirst = request.After is null;
+        var isFirst = IsFirstPage(request);
         var entry = new KeyValueEntry(Bytes(isFirst ? "{a}/1" : "{a}/2"), Bytes(request.MayBeStale ? $"{at}" : "fresh"), new(1), new(1), 1);
         return request.MayBeStale ? new([entry], isFirst, localRefusal, new(localRevision(request))) : new([entry], isFirst, null, new(9));
     }

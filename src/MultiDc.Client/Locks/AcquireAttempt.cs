@@ -163,17 +163,25 @@ internal sealed class AcquireAttempt(IMultiDcClient client, TimeProvider time, F
         var write = client.WriteAsync(contest.Keyspace, Acquiring(contest.Places[place], NewLease.Of(ttl)), null, CancellationToken.None);
         combined = new(contest.Places[place], sentAt, write);
         var result = await write.WaitAsync(cancellationToken).ConfigureAwait(false);
-        if (result is AppliedBatch { Succeeded: true } batch)
-        {
-            lease = new(batch.Revision.Value);
-            leaseBegunAt = sentAt;
-            mayHold = true;
-        }
 
         // After an unknown outcome, a lease that is known beforehand lets the next attempt recognize and revoke its own write.
         needsSeparateLease = result is Unknown or Rejected { Reason: RejectionReason.LeaseNotFound };
         combined = result is Unknown ? combined : null;
+        if (result is AppliedBatch { Succeeded: true } batch)
+        {
+            await TakeLeaseAsync(new(batch.Revision.Value), sentAt, cancellationToken).ConfigureAwait(false);
+        }
+
         return result;
+    }
+
+    // If commits are slow, the first renewal must not wait: it takes two of them if it has to open a session.
+    private Task TakeLeaseAsync(LeaseId granted, long sentAt, CancellationToken cancellationToken)
+    {
+        lease = granted;
+        leaseBegunAt = sentAt;
+        mayHold = true;
+        return RenewIfOlderAsync(ttl / 4, cancellationToken);
     }
 
     private async Task<WriteResult> WriteWithLeaseAsync(int place, CancellationToken cancellationToken)
@@ -296,10 +304,7 @@ internal sealed class AcquireAttempt(IMultiDcClient client, TimeProvider time, F
         {
             await RevokeAsync().ConfigureAwait(false);
             combined = null;
-            lease = present.Lease;
-            leaseBegunAt = write.SentAt;
-            mayHold = true;
-            await RenewIfOlderAsync(ttl / 2, cancellationToken).ConfigureAwait(false);
+            await TakeLeaseAsync(present.Lease, write.SentAt, cancellationToken).ConfigureAwait(false);
         }
 
         if (present.Lease == lease)

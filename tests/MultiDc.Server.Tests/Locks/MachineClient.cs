@@ -52,7 +52,7 @@ internal sealed class MachineShard
 
     public WriteResult Write(WriteOperation operation)
     {
-        var result = shard.Write(operation);
+        var result = shard.Write(Server.Serving.ClientRequests.WithGrant(operation));
         Note(operation);
         return result;
     }

@@ -99,10 +99,13 @@ public sealed class MultiDcLocksTests : IDisposable
         Assert.Equal(held.Token, (await b.GetHolderAsync("default", "l"))?.Token);
     }
 
-    [Fact]
-    public async Task A_lock_whose_time_was_over_before_the_answer_is_acquired_again()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_lock_whose_time_was_over_before_the_answer_is_acquired_again(bool isOneWrite)
     {
         DrivenTime.Begin();
+        clientA.GrantsLeasesInBatches = isOneWrite;
         var batches = 0;
         clientA.Way = operation => operation is BatchOperation && ++batches == 1 ? Task.Delay(Ttl, time) : Task.CompletedTask;
         var acquiring = a.TryAcquireAsync("default", "l", Ttl, TimeSpan.Zero);
@@ -122,20 +125,26 @@ public sealed class MultiDcLocksTests : IDisposable
         Assert.True(held.IsHeld);
     }
 
-    [Fact]
-    public async Task A_lock_that_is_acquired_with_slow_writes_lasts_until_its_first_renewal_is_answered()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_lock_that_is_acquired_with_slow_writes_lasts_until_its_first_renewal_is_answered(bool isOneWrite)
     {
         DrivenTime.Begin();
+        clientA.GrantsLeasesInBatches = isOneWrite;
         clientA.Way = _ => Task.Delay(Ttl * 0.4, time);
         var held = await shard.DriveAsync(a.AcquireAsync("default", "l", Ttl));
         shard.Pass(3 * Ttl);
         Assert.True(held.IsHeld);
     }
 
-    [Fact]
-    public async Task A_lock_lasts_although_its_first_renewal_takes_two_slow_commits()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_lock_lasts_although_its_first_renewal_takes_two_slow_commits(bool isOneWrite)
     {
         DrivenTime.Begin();
+        clientA.GrantsLeasesInBatches = isOneWrite;
         var renewals = 0;
         clientA.Way = operation => Task.Delay(Ttl * 0.35 * (operation is KeepAliveOperation && ++renewals == 1 ? 2 : 1), time);
         var held = await shard.DriveAsync(a.AcquireAsync("default", "l", Ttl));
@@ -145,17 +154,19 @@ public sealed class MultiDcLocksTests : IDisposable
 
     /// <summary>The shard counts a life from when it renews the lease, and a slow answer tells of that late.</summary>
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task An_answer_that_takes_long_makes_no_life_longer(bool isOfTheGrant)
+    [InlineData(nameof(KeepAliveOperation))]
+    [InlineData(nameof(GrantLeaseOperation))]
+    [InlineData(nameof(BatchOperation))]
+    public async Task An_answer_that_takes_long_makes_no_life_longer(string slow)
     {
         DrivenTime.Begin();
-        clientA.Way = operation => (isOfTheGrant ? operation is GrantLeaseOperation : operation is KeepAliveOperation)
+        clientA.GrantsLeasesInBatches = slow != nameof(GrantLeaseOperation);
+        clientA.Way = operation => operation.GetType().Name == slow
             ? Task.Delay(TimeSpan.FromSeconds(2), time)
             : Task.CompletedTask;
         var first = await shard.DriveAsync(a.AcquireAsync("default", "l", Ttl));
         var waiting = b.AcquireAsync("default", "l", Ttl);
-        if (!isOfTheGrant)
+        if (slow == nameof(KeepAliveOperation))
         {
             shard.Pass(TimeSpan.FromSeconds(20));
             Assert.False(first.Lost.IsCancellationRequested);
@@ -186,6 +197,8 @@ public sealed class MultiDcLocksTests : IDisposable
     public async Task An_answer_that_was_lost_leaves_no_lock_that_nobody_holds()
     {
         DrivenTime.Begin();
+        clientA.GrantsLeasesInBatches = false;
+        clientB.GrantsLeasesInBatches = false;
         var lost = 0;
         clientA.Fate = operation => operation is BatchOperation && lost++ < 2 ? WriteFate.AnswerLost : WriteFate.Answered;
         var held = await shard.DriveAsync(a.AcquireAsync("default", "l", Ttl));
@@ -208,6 +221,7 @@ public sealed class MultiDcLocksTests : IDisposable
     public async Task An_attempt_that_arrives_late_with_an_abandoned_lease_is_not_taken_for_the_lock()
     {
         DrivenTime.Begin();
+        clientA.GrantsLeasesInBatches = false;
         var key = Bytes(MultiDcLocks.KeyOf("l"));
         var (batches, revokes) = (0, 0);
         WriteOperation? late = null;
@@ -255,7 +269,7 @@ public sealed class MultiDcLocksTests : IDisposable
         await first.ReleaseAsync();
         shard.Pass(TimeSpan.FromMilliseconds(milliseconds));
         Assert.True(waiting.IsCompleted);
-        Assert.Equal(written + 3, shard.Done.Count(static operation => operation is not KeepAliveOperation));
+        Assert.Equal(written + 2, shard.Done.Count(static operation => operation is not KeepAliveOperation));
 
         // One whose holder is gone is had when its lease ends.
         a.Dispose();
@@ -319,10 +333,14 @@ public sealed class MultiDcLocksTests : IDisposable
     }
 
     /// <summary>Two clients whose connections come and go: a write that is sent while <see cref="DistributedLock.Lost"/> says held is never refused, and no two hold it at once.</summary>
-    [Fact]
-    public async Task No_two_hold_it_at_once_whatever_is_lost()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task No_two_hold_it_at_once_whatever_is_lost(bool isOneWrite)
     {
         DrivenTime.Begin();
+        clientA.GrantsLeasesInBatches = isOneWrite;
+        clientB.GrantsLeasesInBatches = isOneWrite;
         var random = new SeededRandomSource(9);
         var isAway = new bool[2];
         clientA.Fate = _ => isAway[0] ? WriteFate.RequestLost : random.Next(0, 5) == 0 ? WriteFate.AnswerLost : WriteFate.Answered;

@@ -118,7 +118,7 @@ public sealed class OneCommitTests : IDisposable
         {
             if (one is GrantLeaseOperation)
             {
-                shard.Write(Server.Serving.ClientRequests.WithGrant(late!));
+                shard.Write(late!);
             }
 
             late ??= one;

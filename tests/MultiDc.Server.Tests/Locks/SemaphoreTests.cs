@@ -128,7 +128,7 @@ public sealed class SemaphoreTests(ITestOutputHelper output)
         using var locks = new MultiDcLocks(client, time, static () => 0.5);
         client.Fate = operation =>
         {
-            if (operation is GrantLeaseOperation)
+            if (NewLease.FindGrant(operation) is not null)
             {
                 shard.Write(new PutOperation(Bytes(MultiDcLocks.SemaphoreKeyOf("s")), Bytes("1")));
             }

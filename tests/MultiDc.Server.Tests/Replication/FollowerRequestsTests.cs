@@ -132,6 +132,38 @@ public sealed class FollowerRequestsTests : IDisposable
         Assert.Equal(allowsFollower ? 1 : 0, page.Entries.Count);
     }
 
+    [Fact]
+    public void A_retired_parent_does_not_answer_although_its_log_has_reached_the_minimum_revision()
+    {
+        DrivenTime.Begin();
+        group.OpenSession(group.ElectLeader());
+        var follower = group.Followers[0];
+        using var activation = LeaderChangeTests.Activate(group, follower);
+        foreach (var step in new[] { SplitStep.Round, SplitStep.Seal, SplitStep.Retire })
+        {
+            group.Settled(PumpGroup.Propose(group.Leader, new SplitCommand(step, 2, Round: 1)));
+        }
+
+        group.Tick(4);
+        var read = new Grains.ReadRequest(Fill.Key, Limit) { AllowsFollower = true, AtLeast = follower.Pump!.Status.Applied.Value };
+
+        Assert.Equal(ShardPhase.Retired, follower.Pump.Split.State.Phase);
+        Assert.IsType<ReadRejected>(group.Settled(RequestsAt(activation).ReadAsync(read)));
+    }
+
+    [Fact]
+    public void Beside_an_earlier_silo_the_leader_logs_no_grant_with_a_batch()
+    {
+        DrivenTime.Begin();
+        var session = group.OpenSession(group.ElectLeader());
+        using var activation = LeaderChangeTests.Activate(group, group.Leader);
+        var batch = BatchOperation.Of(null, [Fill with { Lease = NewLease.Of(Limit) }]);
+
+        var result = group.Settled(RequestsAt(activation).WriteAsync(new(session, new(1), batch, Limit)));
+
+        Assert.Equal(RejectionReason.LeaseNotFound, Assert.IsType<Rejected>(result).Reason);
+    }
+
     private void RestartWithQuota()
     {
         foreach (var replica in group.Replicas)
