@@ -31,10 +31,8 @@ internal sealed record ApplicationSettings(ApplicationLayout Layout, MultiDcAppl
             options = Bind(configuration, configure);
         }
 
-        var settings = new ApplicationSettings(ApplicationLayout.Of(name, options.Keyspace, options.MembershipKeyspace), options)
-        {
-            HasSection = configuration.GetSection(Section).Exists(),
-        };
+        var layout = ApplicationLayout.Of(name, options.Keyspace, options.MembershipKeyspace, options.ReminderKeyspace);
+        var settings = new ApplicationSettings(layout, options) { HasSection = configuration.GetSection(Section).Exists() };
         var problem = settings.Layout.DescribeProblem() ?? settings.DescribeProblem(configuration);
         return problem is null ? settings : throw Refuse(problem);
     }

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using MultiDc.Client;
 using MultiDc.OrleansProviders;
@@ -11,8 +12,8 @@ using Orleans.Configuration;
 namespace MultiDc.OrleansApplications;
 
 /// <summary>Finds data or running silos of the application that this process would overlook, because its defaults differ.</summary>
-internal sealed class Misplacement(
-    IServiceProvider services, ApplicationSettings settings, UsedKeyspaces used, ReadableKeys readable, RingSnapshot ring)
+internal sealed partial class Misplacement(
+    IServiceProvider services, ApplicationSettings settings, UsedKeyspaces used, ReadableKeys readable, RingSnapshot ring, ILogger logger)
 {
     private const string Section = ApplicationLayout.Section;
     private const string FormerDefault = "default";
@@ -27,15 +28,56 @@ internal sealed class Misplacement(
     /// <exception cref="MultiDcException">A keyspace does not answer.</exception>
     public async Task<string?> FindAsync(CancellationToken cancellationToken)
     {
-        if (used.HasState
-            && await readable.FindDataElsewhereAsync(ring, name, used.State, cancellationToken).ConfigureAwait(false) is { } other)
+        if (await FindRemindersAsync(cancellationToken).ConfigureAwait(false) is { } former)
         {
-            return $"Its data is in keyspace '{other}', so it would start with empty state in '{used.State[0]}'. To keep the data, set "
+            return $"It has reminders in keyspace '{former}', which would no longer fire, because it would look in '{used.Reminders}'. To "
+                + $"keep them, set {Section}:ReminderKeyspace to '{former}'. {ToIgnore}";
+        }
+
+        string[] onlyForReminders = [.. used.State.Except(used.Grains)];
+        if (used.HasState
+            && await readable.FindDataElsewhereAsync(ring, name, used.Grains, onlyForReminders, cancellationToken).ConfigureAwait(false)
+                is { } other)
+        {
+            return $"Its data is in keyspace '{other}', so it would start with empty state in '{used.Grains[0]}'. To keep the data, set "
                 + $"{Section}:Keyspace to '{other}'. {ToIgnore}";
         }
 
         return await FindPartAsync(cancellationToken).ConfigureAwait(false)
             ?? await FindClusterAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    // Returns the keyspace whose reminders would be left behind because ReminderKeyspace was added, changed or removed.
+    private async Task<string?> FindRemindersAsync(CancellationToken cancellationToken)
+    {
+        if (used.Reminders is not { } own)
+        {
+            return null;
+        }
+
+        foreach (var keyspace in used.Grains.Except([own]))
+        {
+            if (await readable.HasRemindersAsync(ring, keyspace, name, cancellationToken).ConfigureAwait(false))
+            {
+                return keyspace;
+            }
+        }
+
+        if (await readable.HasRemindersAsync(ring, own, name, cancellationToken).ConfigureAwait(false))
+        {
+            return null;
+        }
+
+        try
+        {
+            return await readable.FindReminderKeyspaceAsync(ring, name, used.State, cancellationToken).ConfigureAwait(false);
+        }
+        catch (MultiDcException failure)
+        {
+            // An application without reminders searches at every start, and must not depend on the keyspaces of others.
+            LogNotSearched(logger, failure.Message);
+            return null;
+        }
     }
 
     // Providers that named no keyspace used "default", even if the others had their own.
@@ -118,4 +160,8 @@ internal sealed class Misplacement(
         return ActivatorUtilities.CreateInstance<ClusterStore>(
             services, Options.Create(place), Options.Create(new ClusterOptions { ClusterId = cluster }));
     }
+
+    [LoggerMessage(6804, LogLevel.Warning, "The search for the application's reminders in other keyspaces has failed. If it has any "
+        + "there, they do not fire, so check the setting ReminderKeyspace: {Reason}")]
+    private static partial void LogNotSearched(ILogger logger, string reason);
 }

@@ -142,7 +142,7 @@ public static class MultiDcApplicationExtensions
     {
         var layout = settings.Layout;
         AddDefaults<MultiDcStorageOptions>(services, layout.Name, layout.Keyspace);
-        AddDefaults<MultiDcReminderTableOptions>(services, layout.Name, layout.Keyspace);
+        AddDefaults<MultiDcReminderTableOptions>(services, layout.Name, layout.ReminderKeyspace);
         AddDefaults<MultiDcGrainDirectoryOptions>(services, layout.Name, layout.MembershipKeyspace);
         ConfigureFirst<MultiDcStreamOptions>(services, options => options.Application = layout.Name);
         ConfigureFirst<MultiDcGlobalGrainOptions>(services, options =>

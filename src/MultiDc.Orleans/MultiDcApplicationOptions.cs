@@ -9,11 +9,17 @@ public sealed class MultiDcApplicationOptions
     /// </summary>
     public string? SettingsFile { get; set; }
 
-    /// <summary>The keyspace of grain state, reminders and streams. Default: the application's name.</summary>
+    /// <summary>The keyspace of grain state and streams. Default: the application's name.</summary>
     public string? Keyspace { get; set; }
 
     /// <summary>The keyspace of Orleans' membership tables. Default: the application's name, followed by <c>-cluster</c>.</summary>
     public string? MembershipKeyspace { get; set; }
+
+    /// <summary>
+    /// A small keyspace for the reminders, which is faster to refresh if the state has many shards. Existing reminders are not moved.
+    /// Default: the keyspace of grain state.
+    /// </summary>
+    public string? ReminderKeyspace { get; set; }
 
     /// <summary>
     /// Whether all grain classes are global, except stateless workers and those marked <c>[ClusterGrain]</c>. If false, only classes

@@ -82,7 +82,8 @@ internal sealed partial class Preparation(
         var readable = await ReadableKeys.OfAsync(client, cancellationToken).ConfigureAwait(false);
         try
         {
-            return await new Misplacement(services, settings, used, readable, ring).FindAsync(cancellationToken).ConfigureAwait(false);
+            var misplacement = new Misplacement(services, settings, used, readable, ring, logger);
+            return await misplacement.FindAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (MultiDcException failure)
         {
@@ -103,7 +104,8 @@ internal sealed partial class Preparation(
 
         if (found.Purpose == KeyspacePurpose.Membership && used.State.Contains(keyspace))
         {
-            return $"Keyspace '{keyspace}' is for membership, so a restore would leave out the state in it. Change {Section}:Keyspace.";
+            var setting = used.Grains.Contains(keyspace) ? "Keyspace" : "ReminderKeyspace";
+            return $"Keyspace '{keyspace}' is for membership, so a restore would leave out the state in it. Change {Section}:{setting}.";
         }
 
         var key = new ApplicationKeys(layout.Name).Unused;

@@ -26,6 +26,13 @@ internal sealed record UsedKeyspaces(
     /// <summary>The keyspaces of state, reminders, streams and global grains, with any client.</summary>
     public IReadOnlyList<string> State => [.. All.Where(IsOfState).Select(static one => one.Keyspace).Distinct()];
 
+    /// <summary>Null if this client keeps no reminders.</summary>
+    public string? Reminders => Own.OfType<MultiDcReminderTableOptions>().FirstOrDefault()?.Keyspace;
+
+    /// <summary>The keyspaces of state, streams and global grains, with any client.</summary>
+    public IReadOnlyList<string> Grains =>
+        [.. All.Where(IsOfState).Except(All.OfType<MultiDcReminderTableOptions>()).Select(static one => one.Keyspace).Distinct()];
+
     /// <summary>One for each client. Providers with another application name are left out.</summary>
     public static IEnumerable<UsedKeyspaces> Of(IServiceProvider services, string application)
     {

@@ -186,6 +186,35 @@ public sealed class ScanPageTests : IDisposable
     }
 
     // Another process each time: nothing but the token is known.
+    [Fact]
+    public async Task The_second_pages_of_many_shards_are_requested_together()
+    {
+        const int Shards = 128;
+        ring = ring.WithKeyspace(new("many", Shards, [A, B, C]));
+        var allAsked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var secondPages = 0;
+        world.Scan = async (shard, _, request) =>
+        {
+            var isFirst = request.After is null;
+            if (!isFirst)
+            {
+                if (Interlocked.Increment(ref secondPages) == Shards)
+                {
+                    allAsked.SetResult();
+                }
+
+                // No second page arrives before all have been requested.
+                await allAsked.Task;
+            }
+
+            return new([new(Bytes($"{(isFirst ? 'a' : 'b')}{shard.Number:D3}"), default, new(1), new(1), 1)], isFirst, null);
+        };
+
+        var entries = await Client().ScanAsync("many", default).ToListAsync().AsTask().WaitAsync(TimeSpan.FromMinutes(1));
+
+        Assert.Equal((2 * Shards, Shards), (entries.Count, secondPages));
+    }
+
     private IMultiDcClient Client() => new MultiDcClient(world, new(world, time, NullLogger<RingCache>.Instance), router, new(), time, static () => 0.5);
 
     private static string[] Texts(ScanPage page) => [.. page.Entries.Select(static entry => Encoding.UTF8.GetString(entry.Key.Span))];

@@ -97,6 +97,29 @@ public sealed class StartupTests(SharedSystem system) : IClassFixture<SharedSyst
     }
 
     [Fact]
+    public async Task Reminders_can_have_a_keyspace_of_their_own_and_no_setting_leaves_data_behind()
+    {
+        const string Separate = "MultiDc:Orleans:ReminderKeyspace=bell-reminders";
+        using (var silo = Hosts.Silo("bell", cluster.SettingsFor("dc1"), [Separate, Creates, .. Patient]))
+        {
+            await silo.StartAsync();
+            await silo.Cart().AddAsync("tea");
+            await silo.Cart().RemindAsync();
+            Assert.True(await silo.Cart().HasReminderAsync());
+            await silo.StopAsync();
+        }
+
+        Assert.Equal(["reminders", "ticks"], await AreasAsync("bell-reminders", "bell/"));
+        Assert.DoesNotContain("reminders", await AreasAsync("bell", "bell/"));
+        Assert.Contains("ReminderKeyspace to 'bell-reminders'", await RefusalAsync("bell", null));
+        Assert.Contains("ReminderKeyspace to 'bell-reminders'", await RefusalAsync("bell", null, $"{Separate}2"));
+        Assert.Contains("Its data is in keyspace 'bell',", await RefusalAsync("bell", null, Separate, "MultiDc:Orleans:Keyspace=bel"));
+
+        await cluster.Client.Keyspace("bell").WithTimeout(Patience).PutAsync("bell/reminders/0000ABCD/{cart/ann}/expire", "1:{}");
+        Assert.Contains("It has reminders in keyspace 'bell',", await RefusalAsync("bell", null, Separate));
+    }
+
+    [Fact]
     public async Task Providers_with_a_keyed_client_are_checked_too()
     {
         var builder = Hosts.Begin(cluster.SettingsFor("dc1"), Patient);

@@ -11,8 +11,8 @@ internal static class AppCommand
     private const string Description = """
         Create the keyspaces, permissions, certificate and settings of an Orleans application that calls UseMultiDcApplication.
 
-        The keyspace for state gets transactions, which cannot be turned off again. Existing keyspaces and files stay as they are, so you
-        can repeat the command after an interruption.
+        The keyspaces for state and reminders get transactions, which cannot be turned off again. Existing keyspaces and files stay as they
+        are, so you can repeat the command after an interruption.
         """;
 
     public static Command Create(Surroundings surroundings) =>
@@ -23,12 +23,17 @@ internal static class AppCommand
         var name = new Argument<string>("NAME") { Description = "The application's name, which is also the name of its user." };
         var keyspace = new Option<string?>("--keyspace", "-k")
         {
-            Description = "The keyspace for state, reminders and streams. Default: the application's name.",
+            Description = "The keyspace for state and streams. Default: the application's name.",
             HelpName = "name",
         };
         var membership = new Option<string?>("--membership-keyspace")
         {
             Description = "The keyspace for Orleans' membership tables. Default: the application's name, followed by '-cluster'.",
+            HelpName = "name",
+        };
+        var reminders = new Option<string?>("--reminder-keyspace")
+        {
+            Description = "A small keyspace for reminders, if the state will have many shards. Default: the keyspace for state.",
             HelpName = "name",
         };
         var folder = new Option<string?>("--folder", "-f")
@@ -44,10 +49,11 @@ internal static class AppCommand
             HelpName = "file",
         };
         var connecting = new ConnectOptions(surroundings);
-        var command = new Command("create", Description) { name, keyspace, membership, folder, addresses };
+        var command = new Command("create", Description) { name, keyspace, membership, reminders, folder, addresses };
         return command.Connected(surroundings, connecting, parsed =>
         {
-            var layout = ApplicationLayout.Of(parsed.GetRequiredValue(name), parsed.GetValue(keyspace), parsed.GetValue(membership));
+            var layout = ApplicationLayout.Of(
+                parsed.GetRequiredValue(name), parsed.GetValue(keyspace), parsed.GetValue(membership), parsed.GetValue(reminders));
             var source = parsed.GetValue(addresses) ?? connecting.ConfigOf(parsed);
             var root = Path.Combine(surroundings.WorkingFolder, parsed.GetValue(folder) ?? source?.DirectoryName ?? "");
             var system = parsed.GetValue(addresses) is { } file ? connecting.FromFile(file.FullName, null) : connecting.TopologyOf(parsed);
@@ -67,12 +73,20 @@ internal static class AppCommand
     {
         if (isJson)
         {
-            var result = new { Application = layout.Name, layout.Keyspace, layout.MembershipKeyspace, SettingsFiles = files };
+            var result = new
+            {
+                Application = layout.Name, layout.Keyspace, layout.MembershipKeyspace, layout.ReminderKeyspace, SettingsFiles = files,
+            };
             CommandLine.Output.JsonLine.Write(output, result);
             return;
         }
 
         output.WriteLine($"{layout.Name} is ready, with state in '{layout.Keyspace}' and membership in '{layout.MembershipKeyspace}'.");
+        if (layout.HasSeparateReminders)
+        {
+            output.WriteLine($"Its reminders are in '{layout.ReminderKeyspace}'.");
+        }
+
         output.WriteLine($"Copy each folder to its datacenter, and set {ApplicationLayout.Section}:SettingsFile to its file:");
         foreach (var file in files.Values)
         {

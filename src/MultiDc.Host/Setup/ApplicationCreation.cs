@@ -52,7 +52,8 @@ internal sealed class ApplicationCreation(ClientWork work, ApplicationLayout lay
         {
             throw new CommandException(
                 ExitCode.Rejected,
-                $"keyspace '{wanted.Name}' exists for another purpose. Name another one with --keyspace or --membership-keyspace");
+                $"keyspace '{wanted.Name}' exists for another purpose. Name another one with --keyspace, --membership-keyspace or "
+                + "--reminder-keyspace");
         }
     }
 
@@ -72,8 +73,17 @@ internal sealed class ApplicationCreation(ClientWork work, ApplicationLayout lay
         try
         {
             var readable = await ReadableKeys.OfAsync(work.Client, cancellationToken).ConfigureAwait(false);
-            if (await readable.FindDataElsewhereAsync(ring, layout.Name, [layout.Keyspace], cancellationToken).ConfigureAwait(false)
-                is { } other)
+            if (await FindRemindersElsewhereAsync(readable, ring, cancellationToken).ConfigureAwait(false) is { } former)
+            {
+                throw new CommandException(
+                    ExitCode.Rejected,
+                    $"application '{layout.Name}' already has reminders in keyspace '{former}'. To keep them, specify --reminder-keyspace "
+                    + former);
+            }
+
+            string[] onlyForReminders = layout.HasSeparateReminders ? [layout.ReminderKeyspace] : [];
+            if (await readable.FindDataElsewhereAsync(ring, layout.Name, [layout.Keyspace], onlyForReminders, cancellationToken)
+                .ConfigureAwait(false) is { } other)
             {
                 throw new CommandException(
                     ExitCode.Rejected,
@@ -99,6 +109,22 @@ internal sealed class ApplicationCreation(ClientWork work, ApplicationLayout lay
         }
     }
 
+    private async Task<string?> FindRemindersElsewhereAsync(ReadableKeys readable, RingSnapshot ring, CancellationToken cancellationToken)
+    {
+        if (layout.HasSeparateReminders
+            && await readable.HasRemindersAsync(ring, layout.Keyspace, layout.Name, cancellationToken).ConfigureAwait(false))
+        {
+            return layout.Keyspace;
+        }
+
+        if (await readable.HasRemindersAsync(ring, layout.ReminderKeyspace, layout.Name, cancellationToken).ConfigureAwait(false))
+        {
+            return null;
+        }
+
+        return await readable.FindReminderKeyspaceAsync(ring, layout.Name, [layout.Keyspace], cancellationToken).ConfigureAwait(false);
+    }
+
     private async Task GrantAsync(AccessRole role, CancellationToken cancellationToken)
     {
         var reply = await AccessCommand
@@ -118,7 +144,7 @@ internal sealed class ApplicationCreation(ClientWork work, ApplicationLayout lay
         }
 
         var lines = new List<string>();
-        if (keyspace.HasTransactions)
+        if (keyspace.HasTransactions && keyspace.Name == layout.Keyspace)
         {
             lines.Add($"keyspace '{keyspace.Name}' has transactions, which cannot be turned off. They keep backups of streams consistent, "
                 + "so each restore point briefly pauses writes while streams are in use");

@@ -95,7 +95,7 @@ internal sealed class ApplicationFiles(SetupFolder folder, ApplicationLayout lay
     private bool NamesOtherKeyspaces(string file)
     {
         var section = ConfigurationFile.Read(folder.PathOf(file)).GetSection(ApplicationLayout.Section);
-        return ApplicationLayout.Of(layout.Name, section["Keyspace"], section["MembershipKeyspace"]) != layout;
+        return ApplicationLayout.Of(layout.Name, section["Keyspace"], section["MembershipKeyspace"], section["ReminderKeyspace"]) != layout;
     }
 
     private string FolderOf(string datacenter) => $"{SetupFolder.Applications}/{layout.Name}/{datacenter}";

@@ -64,10 +64,16 @@ internal static class SettingsFiles
 
     public static JsonObject OfApplication(ApplicationLayout layout, MultiDcTopologyOptions system, string datacenter, bool usesTls)
     {
+        var orleans = new JsonObject { ["Keyspace"] = layout.Keyspace, ["MembershipKeyspace"] = layout.MembershipKeyspace };
+        if (layout.HasSeparateReminders)
+        {
+            orleans["ReminderKeyspace"] = layout.ReminderKeyspace;
+        }
+
         var section = new JsonObject
         {
             ["Application"] = layout.Name,
-            ["Orleans"] = new JsonObject { ["Keyspace"] = layout.Keyspace, ["MembershipKeyspace"] = layout.MembershipKeyspace },
+            ["Orleans"] = orleans,
             ["ClusterId"] = system.ClusterId,
             ["Datacenter"] = datacenter,
             ["Datacenters"] = new JsonArray([.. system.Datacenters.Where(static one => one.Gateways.Count > 0).Select(Describe)]),

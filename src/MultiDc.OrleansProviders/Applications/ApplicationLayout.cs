@@ -6,20 +6,26 @@ namespace MultiDc.OrleansProviders.Applications;
 
 /// <summary>The keyspaces of an application, on which <c>UseMultiDcApplication</c> and <c>multidc app create</c> must agree.</summary>
 /// <param name="Name">The application's name, which is the prefix of its keys.</param>
-/// <param name="Keyspace">The keyspace of its state, reminders and streams.</param>
+/// <param name="Keyspace">The keyspace of its state and streams.</param>
 /// <param name="MembershipKeyspace">The keyspace of its membership tables.</param>
-internal sealed record ApplicationLayout(string Name, string Keyspace, string MembershipKeyspace)
+/// <param name="ReminderKeyspace">The keyspace of its reminders, which is usually that of its state.</param>
+internal sealed record ApplicationLayout(string Name, string Keyspace, string MembershipKeyspace, string ReminderKeyspace)
 {
     public const string Section = "MultiDc:Orleans";
     public const string Guide = "docs/develop/orleans.md#switch-an-existing-application";
 
     private const int StateShards = 8;
+
+    // Every refresh of the reminders asks each of these shards.
+    private const int ReminderShards = 4;
     private const int DatacentersToSurvive = 3;
 
     // Beside a silo of release 0.4.0 or earlier, the option would be refused.
     private const int FirstProtocolWithFollowerCommits = 5;
 
     public string Prefix => $"{Name}/";
+
+    public bool HasSeparateReminders => ReminderKeyspace != Keyspace;
 
     /// <summary>The command that creates these keyspaces, and grants the permissions for them.</summary>
     public string CreateCommand
@@ -29,18 +35,21 @@ internal sealed record ApplicationLayout(string Name, string Keyspace, string Me
             var usual = Of(Name, null, null);
             var keyspace = Keyspace == usual.Keyspace ? "" : $" --keyspace {Keyspace}";
             var membership = MembershipKeyspace == usual.MembershipKeyspace ? "" : $" --membership-keyspace {MembershipKeyspace}";
-            return $"multidc app create {Name}{keyspace}{membership}";
+            var reminders = HasSeparateReminders ? $" --reminder-keyspace {ReminderKeyspace}" : "";
+            return $"multidc app create {Name}{keyspace}{membership}{reminders}";
         }
     }
 
     /// <summary>Keyspaces that are null or empty get their default names.</summary>
-    public static ApplicationLayout Of(string name, string? keyspace, string? membershipKeyspace)
+    public static ApplicationLayout Of(string name, string? keyspace, string? membershipKeyspace, string? reminderKeyspace = null)
     {
         var stem = name.ToLowerInvariant().Replace('_', '-');
+        var state = string.IsNullOrEmpty(keyspace) ? stem : keyspace;
         return new(
             name,
-            string.IsNullOrEmpty(keyspace) ? stem : keyspace,
-            string.IsNullOrEmpty(membershipKeyspace) ? $"{stem}-cluster" : membershipKeyspace);
+            state,
+            string.IsNullOrEmpty(membershipKeyspace) ? $"{stem}-cluster" : membershipKeyspace,
+            string.IsNullOrEmpty(reminderKeyspace) ? state : reminderKeyspace);
     }
 
     /// <summary>Null if all names are valid.</summary>
@@ -51,20 +60,37 @@ internal sealed record ApplicationLayout(string Name, string Keyspace, string Me
             return $"'{Name}' is not a valid application name. Use 1 to {Names.MaxLength} letters, digits, dots, dashes and underscores";
         }
 
-        var wrong = new[] { Keyspace, MembershipKeyspace }
+        if (HasSeparateReminders && ReminderKeyspace == MembershipKeyspace)
+        {
+            return $"keyspace '{ReminderKeyspace}' is for membership, so a restore would leave out the reminders in it. Use another one";
+        }
+
+        var wrong = new[] { Keyspace, MembershipKeyspace, ReminderKeyspace }
             .FirstOrDefault(static name => !Names.IsKeyspace(name) || Names.IsSystemKeyspace(name));
         return wrong is null ? null : $"'{wrong}' cannot be a keyspace of application '{Name}'. Use {Names.Rule}";
     }
 
-    /// <summary>The keyspaces to create if they are missing. If state and membership share one, it is listed once.</summary>
+    /// <summary>The keyspaces to create if they are missing. One that has several uses is listed once.</summary>
     public IEnumerable<KeyspaceDescriptor> DescribeKeyspaces(RingSnapshot ring, IMultiDcClient client)
     {
         SurvivalGoal? goal = CountDatacenters(ring, client) >= DatacentersToSurvive ? SurvivalGoal.Datacenter : null;
         var hasFollowerCommits = !ring.Members.Any(static member => member.Protocol is > 0 and < FirstProtocolWithFollowerCommits);
         var state = new KeyspaceDescriptor(Keyspace, StateShards, default) { Survives = goal, HasFollowerCommits = hasFollowerCommits };
 
-        // With transactions, a backup captures streams and their consumers at the same moment.
-        yield return state with { Purpose = KeyspacePurpose.Application, HasTransactions = true };
+        // With transactions, a backup captures streams and their consumers at the same moment, and likewise state and reminders.
+        state = state with { Purpose = KeyspacePurpose.Application, HasTransactions = true };
+        yield return state;
+        if (HasSeparateReminders)
+        {
+            yield return new(ReminderKeyspace, ReminderShards, default)
+            {
+                Purpose = KeyspacePurpose.Application,
+                Survives = goal,
+                HasFollowerCommits = hasFollowerCommits,
+                HasTransactions = true,
+            };
+        }
+
         if (MembershipKeyspace != Keyspace)
         {
             yield return new(MembershipKeyspace, 1, default)

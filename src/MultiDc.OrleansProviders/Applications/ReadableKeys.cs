@@ -71,16 +71,50 @@ internal sealed class ReadableKeys(IMultiDcClient client, CallerReport? caller)
         .Where(one => caller?.Mode != AccessMode.Enforce || MayRead(one.Name, $"{application}/"))
         .Select(static one => one.Name);
 
-    /// <summary>Another keyspace with the application's data, if its own keyspaces have none. Otherwise null.</summary>
+    /// <summary>
+    /// Another keyspace with the application's data, if its own keyspaces have none. Otherwise null. The keyspaces that it uses only for
+    /// reminders are skipped, because they say nothing about its state.
+    /// </summary>
     /// <exception cref="MultiDcException">A keyspace does not answer.</exception>
     public async Task<string?> FindDataElsewhereAsync(
-        RingSnapshot ring, string application, IReadOnlyCollection<string> own, CancellationToken cancellationToken)
+        RingSnapshot ring, string application, IReadOnlyCollection<string> own, IReadOnlyCollection<string> onlyForReminders,
+        CancellationToken cancellationToken)
     {
-        foreach (var keyspace in KeyspacesOf(ring, application).OrderBy(one => !own.Contains(one)))
+        foreach (var keyspace in KeyspacesOf(ring, application).Except(onlyForReminders).OrderBy(one => !own.Contains(one)))
         {
             if (await HasDataAsync(keyspace, application, cancellationToken).ConfigureAwait(false))
             {
                 return own.Contains(keyspace) ? null : keyspace;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>False also if the keyspace does not exist, or the user may not read it.</summary>
+    /// <exception cref="MultiDcException">The keyspace does not answer.</exception>
+    public async Task<bool> HasRemindersAsync(
+        RingSnapshot ring, string keyspace, string application, CancellationToken cancellationToken) =>
+        KeyspacesOf(ring, application).Contains(keyspace)
+        && await HasKeysAsync(keyspace, new ApplicationKeys(application).AllReminders, cancellationToken).ConfigureAwait(false);
+
+    /// <summary>
+    /// Another keyspace that has the application's reminders, but none of its other data. Null if there is none. A keyspace that has both
+    /// is probably a restored copy.
+    /// </summary>
+    /// <exception cref="MultiDcException">A keyspace does not answer.</exception>
+    public async Task<string?> FindReminderKeyspaceAsync(
+        RingSnapshot ring, string application, IReadOnlyCollection<string> own, CancellationToken cancellationToken)
+    {
+        var keys = new ApplicationKeys(application);
+        var declared = ring.Keyspaces.Where(static one => one.Purpose == KeyspacePurpose.Application).Select(static one => one.Name);
+        foreach (var keyspace in declared.Except(own))
+        {
+            if (await HasRemindersAsync(ring, keyspace, application, cancellationToken).ConfigureAwait(false)
+                && !await HasKeysAsync(keyspace, keys.AllGlobal, cancellationToken).ConfigureAwait(false)
+                && !await HasKeysAsync(keyspace, keys.AllStates, cancellationToken).ConfigureAwait(false))
+            {
+                return keyspace;
             }
         }
 

@@ -8,6 +8,7 @@ using MultiDc.OrleansProviders.GrainStorage;
 using MultiDc.OrleansProviders.Hosting;
 using MultiDc.OrleansProviders.OrleansInternals;
 using MultiDc.OrleansProviders.Reminders;
+using MultiDc.OrleansProviders.Shared;
 using Orleans.Concurrency;
 using Orleans.Metadata;
 using Orleans.Placement;
@@ -183,12 +184,26 @@ internal sealed class GlobalGrainRules(IServiceProvider services) : IGlobalGrain
                     + $"Use a MultiDc storage with the Application and Keyspace of global grains, {OrAccept}"
             : states.HasOwnStorage(grain) ? $"is global, but keeps its journal outside a grain storage. Use a MultiDc storage, {OrAccept}"
             : grain.IsAssignableTo(typeof(IRemindable)) && services.GetService<IReminderTable>() is { } table && !IsShared(table)
-                ? $"is global, but its reminders are not in MultiDc beside its state. Use UseMultiDcReminderService(), {OrAccept}"
+                ? $"is global, but its reminders are not in MultiDc with the application's data. "
+                    + $"Use UseMultiDcReminderService() with the Application and the connection of global grains, {OrAccept}"
             : null;
     }
 
-    private bool IsShared(IReminderTable table) => table is MultiDcReminderTable && services.GetRequiredService<OwnershipOptions>()
-        .SharesKeysWith(services.OptionsOf<MultiDcReminderTableOptions>(Options.DefaultName), services);
+    // Reminders are not fenced, so any keyspace will do. But one that has another connection may belong to a datacenter's own system.
+    private bool IsShared(IReminderTable table)
+    {
+        if (table is not MultiDcReminderTable)
+        {
+            return false;
+        }
+
+        var place = services.GetRequiredService<OwnershipOptions>();
+        var reminders = services.OptionsOf<MultiDcReminderTableOptions>(Options.DefaultName);
+        var hasSameConnection = Equals(place.ServiceKey, reminders.ServiceKey) && place.ConnectionName == reminders.ConnectionName
+            && place.ConnectionString == reminders.ConnectionString;
+        return (hasSameConnection || place.Keyspace == reminders.Keyspace)
+            && new ProviderConnection(services, place).Application == new ProviderConnection(services, reminders).Application;
+    }
 
     private bool IsFenced(string storage) => services.GetKeyedService<IGrainStorage>(storage) is MultiDcGrainStorage
         && services.GetRequiredService<OwnershipOptions>().SharesKeysWith(services.OptionsOf<MultiDcStorageOptions>(storage), services);

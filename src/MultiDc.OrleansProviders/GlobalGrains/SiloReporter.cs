@@ -50,8 +50,10 @@ internal sealed class SiloReporter(SiloLease lease, LocalSilo silo, ApplicationR
             Stored = null;
         }
 
+        // Every silo's watch receives every report.
+        var countPeriod = CountPeriod * state.View.PeriodFactor;
         var isOnlyCount = Stored is not null && Stored with { Grains = report.Grains } == report;
-        if (report == Stored || (isOnlyCount && !state.IsDrained && silo.Time.GetElapsedTime(storedAt) < CountPeriod))
+        if (report == Stored || (isOnlyCount && !state.IsDrained && silo.Time.GetElapsedTime(storedAt) < countPeriod))
         {
             return;
         }

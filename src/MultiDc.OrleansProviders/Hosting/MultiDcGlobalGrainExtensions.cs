@@ -82,7 +82,12 @@ public static class MultiDcGlobalGrainExtensions
                 var ownership = provider.GetRequiredService<OwnershipOptions>();
                 var connection = new ProviderConnection(provider, ownership) { Queue = QueueKind.Priority };
                 var time = provider.GetRequiredService<IOptions<MultiDcGlobalGrainOptions>>().Value.Time;
-                return new ApplicationRecords(connection.Keyspace, connection.Keys) { Time = time, Datacenter = connection.Datacenter };
+                return new ApplicationRecords(connection.Keyspace, connection.Keys)
+                {
+                    Lister = connection.Client.WithPriority(),
+                    Time = time,
+                    Datacenter = connection.Datacenter,
+                };
             })
             .AddSingleton<ApplicationWatch>().AddSingleton<GlobalGrainMetrics>().AddSingleton<SiloUpkeep>()
             .AddSingleton<GlobalGrainRules>().AddSingleton<SiloWarnings>().AddSingleton<DirectoryHandover>().AddSingleton<SiloPeers>()

@@ -46,6 +46,23 @@ public sealed class ApplicationSetupTests(SetupCluster system) : IClassFixture<S
     }
 
     [Fact]
+    public async Task App_create_gives_reminders_a_keyspace_of_their_own_unless_some_would_be_left_behind()
+    {
+        string[] separate = ["app", "create", "bell", "--reminder-keyspace", "bell-reminders", "--folder", folder.Path];
+        await RunAsync(0, separate);
+        await PutAsync("bell-reminders", "bell/reminders/0000ABCD/{cart/ann}/expire");
+        await RunAsync(0, separate);
+
+        var created = (await client.GetRingAsync())!.Keyspaces.Single(static one => one.Name == "bell-reminders");
+        Assert.True(created is { ShardCount: 4, Purpose: KeyspacePurpose.Application, HasTransactions: true });
+        Assert.Contains("\"ReminderKeyspace\": \"bell-reminders\"", await File.ReadAllTextAsync(folder.File("apps/bell/dc1/multidc.json")));
+        Assert.Contains("--reminder-keyspace bell-reminders", await RunAsync(3, "app", "create", "bell", "--folder", folder.File("other")));
+
+        await PutAsync("bell", "bell/reminders/0000ABCD/{cart/ann}/expire");
+        Assert.Contains("already has reminders in keyspace 'bell'", await RunAsync(3, separate));
+    }
+
+    [Fact]
     public async Task The_keyspaces_must_survive_a_datacenter_even_before_all_silos_have_joined_the_ring()
     {
         var ring = (await client.GetRingAsync())!;

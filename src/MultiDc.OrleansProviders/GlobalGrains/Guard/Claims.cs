@@ -16,13 +16,19 @@ internal sealed class Claims(
     ReadPermits permits)
 {
     private const int MaxAttempts = 8;
-    private const int SweptAtOnce = 16;
+
+    // A client has at most 256 writes in progress for each shard, and grains need most of them.
+    private const int LeastSweptAtOnce = 128;
+    private const int SweptAtOnceInShard = 32;
+    private const int MostSweptAtOnce = ProviderQueues.Places / 2;
+
     private const int VoidClaimSlots = 65_536;
 
     // Without a reservation, the callers in the former owner's cluster would always be first to claim the grain again.
     private static readonly TimeSpan ReservationTime = TimeSpan.FromSeconds(5);
 
     private readonly ProviderConnection connection = new(services, options) { Reads = CallKind.Lookup };
+    private readonly ProviderConnection sweeps = new(services, options) { Queue = QueueKind.Background };
 
     // A claim whose lease has ended stays void. Who knows its revision replaces it with one write instead of two.
     private readonly VoidClaim?[] voidClaims = new VoidClaim?[VoidClaimSlots];
@@ -120,14 +126,24 @@ internal sealed class Claims(
         DropAsync(grain, claim => ClaimRules.IsOrphan(silo.State, claim, activations.Find(grain)?.Id), cancellationToken);
 
     /// <summary>Deletes the claims of silos that are gone.</summary>
-    public Task SweepAsync(CancellationToken cancellationToken) => Parallel.ForEachAsync(
-        connection.Client.ScanRangeAsync(options.Keyspace, KeyInterval.OfPrefix(connection.Keys.AllOwners), false, null, cancellationToken),
-        new ParallelOptions { MaxDegreeOfParallelism = SweptAtOnce, CancellationToken = cancellationToken },
+    public Task SweepAsync(CancellationToken cancellationToken) =>
+        watch.View.HasManySilos ? SweepByShardsAsync(cancellationToken) : SweepAsync(LeastSweptAtOnce, cancellationToken);
+
+    private async Task SweepByShardsAsync(CancellationToken cancellationToken)
+    {
+        var keyspaces = await sweeps.Client.ListKeyspacesAsync(cancellationToken);
+        var shards = keyspaces?.FirstOrDefault(one => one.Name == options.Keyspace)?.ShardCount ?? 1;
+        await SweepAsync(Math.Clamp(shards * SweptAtOnceInShard, LeastSweptAtOnce, MostSweptAtOnce), cancellationToken);
+    }
+
+    private Task SweepAsync(int atOnce, CancellationToken cancellationToken) => Parallel.ForEachAsync(
+        sweeps.Client.ScanRangeAsync(options.Keyspace, KeyInterval.OfPrefix(sweeps.Keys.AllOwners), false, null, cancellationToken),
+        new ParallelOptions { MaxDegreeOfParallelism = atOnce, CancellationToken = cancellationToken },
         async (entry, stop) =>
         {
             if (await watch.FindSiloAsync(StoredValue.JsonOf<Claim>(entry).Silo, stop) is null)
             {
-                await connection.Keyspace.TryDeleteAsync(StoredValue.KeyOf(entry), entry.ModifyRevision, stop);
+                await sweeps.Keyspace.TryDeleteAsync(StoredValue.KeyOf(entry), entry.ModifyRevision, stop);
             }
         });
 

@@ -11,6 +11,9 @@ internal sealed record ClusterSummary(string Cluster, string State, int Silos, l
 internal sealed class ApplicationView(
     GlobalSettings settings, ulong revision, IReadOnlyCollection<SiloRecord> silos, IReadOnlyDictionary<string, SiloReport> statuses)
 {
+    // Up to this number, reading all records in two requests is cheaper than finding the changed ones.
+    private const int FewSilos = 8;
+
     private readonly ConcurrentDictionary<GrainType, ILookup<string, SiloRecord>> hosts = new();
     private readonly ConcurrentDictionary<GrainType, ILookup<string, SiloRecord>> candidates = new();
 
@@ -34,12 +37,23 @@ internal sealed class ApplicationView(
     /// <summary>The recorded implicit consumers of streams, by their keys.</summary>
     public IReadOnlyDictionary<string, ImplicitConsumer> Consumers { get; private init; } = new Dictionary<string, ImplicitConsumer>();
 
+    /// <summary>The entries of the settings, reports and consumers from which this view was made.</summary>
+    public IReadOnlyList<KeyValueEntry> StoredRecords { get; private init; } = [];
+
+    /// <summary>The entries of the silos' locks.</summary>
+    public IReadOnlyList<KeyValueEntry> StoredLocks { get; private init; } = [];
+
+    public bool HasManySilos => Silos.Count > FewSilos;
+
+    /// <summary>The factor for the period of any work that concerns all silos. It keeps each silo's traffic constant.</summary>
+    public int PeriodFactor => settings.Next is null ? Math.Max(1, Silos.Count / FewSilos) : 1;
+
     public bool HasAllReports => Silos.Keys.All(statuses.ContainsKey);
 
     /// <summary>False while a silo does not monitor its links. One of release 0.5.0 would still send grains to a withdrawn home.</summary>
     public bool AllowsWithdrawals { get; } = silos.All(silo => statuses.GetValueOrDefault(silo.Id) is not { Links: null });
 
-    public static ApplicationView Of(ApplicationKeys keys, IReadOnlyList<KeyValueEntry> records, IEnumerable<KeyValueEntry> locks)
+    public static ApplicationView Of(ApplicationKeys keys, IReadOnlyList<KeyValueEntry> records, IReadOnlyList<KeyValueEntry> locks)
     {
         var stored = records.FirstOrDefault(entry => StoredValue.KeyOf(entry) == keys.GlobalSettings);
         var prefix = keys.SiloStatus("");
@@ -49,6 +63,8 @@ internal sealed class ApplicationView(
             records.Where(entry => StoredValue.KeyOf(entry).StartsWith(prefix, StringComparison.Ordinal))
                 .ToDictionary(entry => StoredValue.KeyOf(entry)[prefix.Length..], StoredValue.JsonOf<SiloReport>))
         {
+            StoredRecords = records,
+            StoredLocks = locks,
             Consumers = records.Where(entry => StoredValue.KeyOf(entry).StartsWith(keys.AllConsumers, StringComparison.Ordinal))
                 .ToDictionary(StoredValue.KeyOf, StoredValue.JsonOf<ImplicitConsumer>),
         };

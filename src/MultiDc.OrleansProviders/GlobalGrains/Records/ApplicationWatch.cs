@@ -24,7 +24,7 @@ internal sealed partial class ApplicationWatch(ApplicationRecords records, ILogg
 
     public ApplicationView View => view;
 
-    /// <summary>Ends with the next view.</summary>
+    /// <summary>Ends with the next view, or when a periodic check has found no reason for one.</summary>
     public Task Refreshed => refreshed.Task;
 
     /// <summary>Returns a view whose reads began after this call.</summary>
@@ -37,7 +37,7 @@ internal sealed partial class ApplicationWatch(ApplicationRecords records, ILogg
             if (lastRead <= before)
             {
                 var number = Interlocked.Increment(ref readsBegun);
-                view = await records.ReadAsync(cancellationToken).ConfigureAwait(false);
+                view = await records.ReadAsync(view, cancellationToken).ConfigureAwait(false);
                 lastRead = number;
                 Interlocked.Exchange(ref refreshed, NewSignal()).SetResult();
             }
@@ -83,14 +83,21 @@ internal sealed partial class ApplicationWatch(ApplicationRecords records, ILogg
         var loop = new WatchLoop(retry)
         {
             Open = () => Task.FromResult(records.Keyspace.WatchPrefixAsync(prefix, stop)),
-            OnBatch = (batch, isFirst) =>
+            OnBatch = async (batch, isFirst) =>
             {
+                // A running refresh may install an older report. With many silos, the periodic one would correct that too late.
+                if (view.HasManySilos)
+                {
+                    await turn.WaitAsync(stop).ConfigureAwait(false);
+                    turn.Release();
+                }
+
                 if (isFirst || batch.Events.Any(Matters))
                 {
                     changed.TrySetResult();
                 }
 
-                return ValueTask.FromResult(true);
+                return true;
             },
             OnBehind = exception => LogNotRead(logger, LogLevel.Debug, exception.Message),
             OnFailure = exception =>
@@ -116,7 +123,12 @@ internal sealed partial class ApplicationWatch(ApplicationRecords records, ILogg
             {
                 var next = changed = NewSignal();
                 await RefreshAsync(stop);
-                await next.Task.WaitAsync(RefreshPeriod, records.Time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                var periods = 0;
+                do
+                {
+                    await next.Task.WaitAsync(RefreshPeriod, records.Time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                }
+                while (!next.Task.IsCompleted && ++periods < view.PeriodFactor && await ConfirmAsync(stop));
             }
             catch (Exception exception) when (!stop.IsCancellationRequested)
             {
@@ -126,6 +138,17 @@ internal sealed partial class ApplicationWatch(ApplicationRecords records, ILogg
                 await Task.Delay(isUsual ? RetryPause : RefreshPeriod, records.Time, stop);
             }
         }
+    }
+
+    private async Task<bool> ConfirmAsync(CancellationToken stop)
+    {
+        if (await records.IsOutdatedAsync(view, stop))
+        {
+            return false;
+        }
+
+        Interlocked.Exchange(ref refreshed, NewSignal()).SetResult();
+        return true;
     }
 
     [LoggerMessage(EventId = 6350, Message = "The records of global grains were not read: {Reason}")]
