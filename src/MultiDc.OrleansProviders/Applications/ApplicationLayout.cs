@@ -78,8 +78,7 @@ internal sealed record ApplicationLayout(string Name, string Keyspace, string Me
         var state = new KeyspaceDescriptor(Keyspace, StateShards, default) { Survives = goal, HasFollowerCommits = hasFollowerCommits };
 
         // With transactions, a backup captures streams and their consumers at the same moment, and likewise state and reminders.
-        state = state with { Purpose = KeyspacePurpose.Application, HasTransactions = true };
-        yield return state;
+        yield return state with { Purpose = KeyspacePurpose.Application, HasTransactions = true };
         if (HasSeparateReminders)
         {
             yield return new(ReminderKeyspace, ReminderShards, default)
