@@ -17,6 +17,10 @@ public sealed class StreamTests(ITestOutputHelper output)
     [Trait("Tier", "cluster")]
     public Task More_fresh_seeds_find_no_violation() => world.SweepAsync(TestSeed.First + 4, 200);
 
+    // Several rewinds in one commit raised an epoch above the revisions, and a recreated subscription received nothing.
+    [Fact]
+    public Task An_epoch_rises_at_most_once_in_a_commit() => world.SweepAsync(1798000301362, 1);
+
     [Fact]
     [Trait("Tier", "long")]
     public async Task Five_thousand_fresh_seeds_find_no_violation_and_reach_every_kind_of_event()

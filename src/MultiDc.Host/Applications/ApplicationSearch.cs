@@ -10,8 +10,9 @@ namespace MultiDc.Host.Applications;
 /// <summary>A keyspace that has keys of an application.</summary>
 /// <param name="Application">The application.</param>
 /// <param name="Keyspace">The keyspace.</param>
-/// <param name="IsHome">False if it has only the application's membership.</param>
-internal sealed record ApplicationKeyspace(string Application, string Keyspace, bool IsHome);
+/// <param name="IsHome">False if it has only the application's membership or reminders.</param>
+/// <param name="HasReminders">Reminders make a keyspace the home only if the application has no other.</param>
+internal sealed record ApplicationKeyspace(string Application, string Keyspace, bool IsHome, bool HasReminders = false);
 
 /// <summary>Finds the applications whose keys the console's visitor may read. Unlike doctor, it works with access to a prefix.</summary>
 internal sealed class ApplicationSearch(DataReader reader, CancellationToken stop)
@@ -30,7 +31,8 @@ internal sealed class ApplicationSearch(DataReader reader, CancellationToken sto
     {
         foreach (var named in found.GroupBy(static one => one.Application).OrderBy(static one => one.Key, StringComparer.Ordinal))
         {
-            var keyspaces = named.ToLookup(static one => one.IsHome, static one => one.Keyspace);
+            var hasHome = named.Any(static one => one.IsHome);
+            var keyspaces = named.ToLookup(one => hasHome ? one.IsHome : one.HasReminders, static one => one.Keyspace);
             string[] homes = [.. keyspaces[true].Order(StringComparer.Ordinal)];
             foreach (var home in homes)
             {
@@ -92,7 +94,9 @@ internal sealed class ApplicationSearch(DataReader reader, CancellationToken sto
         var found = new List<ApplicationKeyspace>();
         foreach (var name in names.Where(name => reader.MayRead(keyspace.Name, Encoding.UTF8.GetBytes($"{name}/"))).Take(MaxApplications))
         {
-            found.Add(new(name, keyspace.Name, await new VisitorRecords(reader, keyspace, name, stop).IsHomeAsync()));
+            var records = new VisitorRecords(reader, keyspace, name, stop);
+            var isHome = await records.IsHomeAsync();
+            found.Add(new(name, keyspace.Name, isHome, !isHome && await records.HasRemindersAsync()));
         }
 
         return found;

@@ -32,8 +32,10 @@ internal sealed class VisitorRecords(DataReader reader, KeyspaceDescriptor keysp
         return new(reader, reader.OpenToList(keyspace), application, stop);
     }
 
-    /// <summary>True if the application has state, reminders, streams or global grains here, and not only membership.</summary>
-    public Task<bool> IsHomeAsync() => HasKeysAsync(keys.AllGlobal, keys.AllStates, keys.AllReminders, keys.AllStreams);
+    /// <summary>True if the application has state, streams or global grains here.</summary>
+    public Task<bool> IsHomeAsync() => HasKeysAsync(keys.AllGlobal, keys.AllStates, keys.AllStreams);
+
+    public Task<bool> HasRemindersAsync() => HasKeysAsync(keys.AllReminders);
 
     /// <summary>The same facts that doctor collects.</summary>
     public async Task<ApplicationFacts> ReadFactsAsync() => new(application, keyspace)

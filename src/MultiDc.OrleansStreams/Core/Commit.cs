@@ -57,7 +57,7 @@ internal sealed class Commit(StreamHead before, long number, Moment now)
         StreamRequest.Delete delete => HasRoom(delete.Oldest.Length, 0),
 
         // An epoch must have one start, because a consumer follows the highest cursor that it hears for it.
-        StreamRequest.Resume { From: not null } rewind when Subscriptions.GetValueOrDefault(rewind.Subscriber.Id)?.Epoch == number => false,
+        StreamRequest.Resume { From: not null } rewind when Subscriptions.GetValueOrDefault(rewind.Subscriber.Id)?.Epoch >= number => false,
         _ => HasRoomForSubscription,
     };
 

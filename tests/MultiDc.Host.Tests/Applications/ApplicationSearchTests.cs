@@ -18,4 +18,21 @@ public sealed class ApplicationSearchTests
 
         Assert.Equal(expected, string.Join(", ", grouped));
     }
+
+    [Theory]
+    [InlineData(true, "shop")]
+    [InlineData(false, "shop-reminders")]
+    public void A_keyspace_of_reminders_is_listed_only_if_the_application_has_no_state(bool hasState, string expected)
+    {
+        List<ApplicationKeyspace> found = [new("shop", "shop-reminders", IsHome: false, HasReminders: true), new("shop", "members", false)];
+        if (hasState)
+        {
+            found.Add(new("shop", "shop", IsHome: true));
+        }
+
+        var application = Assert.Single(ApplicationSearch.Group(found));
+
+        Assert.Equal(expected, application.Keyspace);
+        Assert.Contains("members", application.MembershipKeyspaces!);
+    }
 }
