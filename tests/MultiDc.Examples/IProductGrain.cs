@@ -1,7 +1,7 @@
 using MultiDc.OrleansProviders;
 using Orleans.Concurrency;
 
-namespace MultiDc.Examples;
+namespace Examples;
 
 #region CachedRead
 public interface IProductGrain : IGrainWithStringKey
