@@ -19,6 +19,7 @@ internal sealed class CachedReads(GrainWorld world)
     {
         // Most reads go to one grain, so that they come between its revocations and race with them.
         var popular = world.Random.Pick(GrainWorld.Grains);
+        world.Store.LeaseExpired += () => WriteAfterExpiry(popular);
         while (world.Plan.HasCachedReads && world.Now < world.Plan.Length)
         {
             var grain = world.Random.OneIn(3) ? world.Random.Pick(GrainWorld.Grains) : popular;
@@ -33,6 +34,16 @@ internal sealed class CachedReads(GrainWorld world)
             }
 
             await world.Clock.SleepAsync(1, 80);
+        }
+    }
+
+    // A hit activates nothing, so only another call gives the grain a successor while its readers may still have permits.
+    private void WriteAfterExpiry(GrainId grain)
+    {
+        if (world.Plan.HasCachedReads && world.Now < world.Plan.Length && world.PickSilo() is { } silo)
+        {
+            var request = new ModelRequest(world.NextNumber(), grain, GrainMethod.Write);
+            silo.Clock.Post(8 * world.NextLatency(), () => world.Watch(silo.CallAsync(request).FailureAsync().AsTask()));
         }
     }
 

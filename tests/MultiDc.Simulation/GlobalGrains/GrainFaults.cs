@@ -1,3 +1,5 @@
+using MultiDc.OrleansProviders.GlobalGrains.Guard;
+
 namespace MultiDc.Simulation.GlobalGrains;
 
 internal enum GrainFault
@@ -85,10 +87,30 @@ internal sealed class GrainFaults(GrainWorld world)
                 break;
         }
 
+        if (fault == GrainFault.CutStore && world.Plan.HasCachedReads && world.Random.OneIn(2))
+        {
+            await PauseBeforeLeaseEndsAsync(silo, until);
+        }
+
         await Task.Delay(length, world.Clock);
         if (fault == GrainFault.SlowStore && world.Random.OneIn(2))
         {
             await InjectAsync(GrainFault.CutStore, silo);
+        }
+    }
+
+    // Such a silo cannot revoke the permits that it has just renewed.
+    private async Task PauseBeforeLeaseEndsAsync(ModelSilo silo, TimeSpan until)
+    {
+        while (world.Now < until && !silo.IsEnding)
+        {
+            if (silo.Get<LocalSilo>().Lease?.TimeLeft < TimeSpan.FromMilliseconds(200))
+            {
+                await InjectAsync(GrainFault.Pause, silo);
+                return;
+            }
+
+            await world.Clock.SleepAsync(50, 100);
         }
     }
 
