@@ -16,7 +16,7 @@ for part in ../functions ../local/runtime ../local/packages servers multidc etcd
 
 network=everywhere client_dc=dc1 rate=25 rounds=3 seconds=3 warm_up=30 gather_seconds=90 shards=8 leaders=auto build=1 results=
 systems=(etcd multidc multidc+follower-commits)
-workloads=(put get grain activation lock session transaction event)
+workloads=(put get grain activation lock session transaction event cached local)
 round_trips=(65 75 135)
 settings=() orders=() answers=()
 
@@ -26,7 +26,7 @@ usage: latency.sh [OPTION...]      as root: measures each datacenter's latency f
 
   --systems "etcd multidc multidc+follower-commits"
                                    the last is a second keyspace, with --follower-commits on; default: all three
-  --workloads "put get grain activation lock session transaction event"
+  --workloads "put get grain activation lock session transaction event cached local"
                                    see infra/bench/README.md; etcd runs only put and get; default: all
   --round-trips "65 75 135"        milliseconds for dc1-dc2, dc1-dc3 and dc2-dc3
   --leaders auto|together|spread   auto: MultiDc's default policy; together: pinned to dc1, which saves the wait; default: auto
@@ -49,7 +49,7 @@ require_value() { [[ $2 =~ ^($3)$ ]] || die $wrong_usage "'$2' is not a valid va
 
 take_options() {
     local name system='(etcd|multidc|multidc\+follower-commits)'
-    local workload='(put|get|grain|activation|lock|session|transaction|event)'
+    local workload='(put|get|grain|activation|lock|session|transaction|event|cached|local)'
     while [ $# -gt 0 ]; do
         case $1 in
             --help | -h) usage && exit 0 ;;
@@ -103,6 +103,7 @@ start_generators() {
     for dc in dc1 dc2 dc3; do
         mkfifo "$MULTIDC_LOCAL/$dc".{orders,answers}
         DOTNET_EnableDiagnostics=0 setsid "$local_sh" exec $dc "$comparison" latency generate --datacenter $dc \
+            --address "$(address_in "${dc#dc}")" \
             --multidc "$(multidc_connection $dc);Timeout=60;PingTimeout=5" --etcd "$(etcd_client_url 1)" \
             <"$MULTIDC_LOCAL/$dc.orders" >"$MULTIDC_LOCAL/$dc.answers" 2>>"$results/progress.log" &
         disown $!

@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154 # it shares variables with local.sh
-# What "up --gray" and "up --etcd" add for "multidc drill gray": faulty disks, blocked connections, and an etcd to compare with.
+# What "up --gray", "--etcd" and "--uneven" add: faulty disks, blocked connections, an etcd to compare with, and an uneven network.
 
 # Clients and silos connect to the same ports, so the firewall recognizes clients by their group.
 readonly client_group=65534
@@ -9,6 +9,22 @@ build_faulty_disk() { gcc -O2 -Wall -o "$run/faulty-disk" "$here/faulty-disk.c" 
 # These extend the prefix of "inside". The drill writes the file DC.disk, which faulty-disk.c describes.
 use_disk() { [ "$gray" -eq 0 ] || prefix+=("$run/faulty-disk" "$run/$1.disk"); }
 use_client_group() { [ "$gray" -eq 0 ] || prefix+=(setpriv --regid "$client_group" --keep-groups --); }
+
+# With follower commits, dc3 then confirms a write about 150 ms before the leader in dc1 learns from either follower that it is committed.
+choose_uneven_network() {
+    # shellcheck disable=SC2034 # up.sh reads it
+    gray=1 uneven=1
+    take_option --round-trip dc1:dc2=12
+    take_option --round-trip dc1:dc3=12
+    take_option --set MultiDc:PreferredLeaderDatacenters:0=dc1
+}
+
+delay_answers_of_dc3() { ask_wan set --link dc3:dc1 --delay-ms 160 >/dev/null; }
+
+make_uneven() {
+    delay_answers_of_dc3
+    echo "150 0 0" >"$run/dc2.disk"
+}
 
 change_blocks() {
     local dc=${1:-} other silo ports=

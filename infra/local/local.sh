@@ -43,6 +43,8 @@ usage: local.sh [-q] VERB [ARGUMENT...]            -q: no output but errors and 
      --clocks                   run the silos under libfaketime, so that "clock" can step their wall clocks
      --gray                     prepare for "multidc drill gray": disks that can be slowed, and the verb "block"
      --etcd                     the same, with a member of etcd in each datacenter for the drill to compare with
+     --uneven                   as --gray, with leaders in dc1 that learn late of commits: dc3 to dc1 takes 160 ms, the other
+                                directions to and from dc1 take 6 ms, and each flush in dc2 takes 150 ms longer
      --shop                     the sample web app too, in dc1 and dc2
      --set SECTION:KEY=VALUE    a setting of every silo, as "multidc run --set" takes it
      --program DC=FILE          the silos of DC run this multidc, such as that of an earlier release

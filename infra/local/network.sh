@@ -71,6 +71,7 @@ change_links() {
             local links=()
             [ -z "$dc" ] || links=(--link "$dc:*" --link "*:$dc")
             ask_wan heal "${links[@]}" >/dev/null
+            [[ $uneven -eq 0 || $dc = dc2 ]] || delay_answers_of_dc3
             say "healed: ${dc:-all links}"
             ;;
     esac

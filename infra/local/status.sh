@@ -17,7 +17,7 @@ write_settings() {
     phase=$1
     printf '%s\n' "phase=$phase" "mode=$mode" "store=$store" "silos_per_datacenter=$silos_per_datacenter" "added_later=$added_later" \
         "shards=$shards" "wan_only=$wan_only" "shop=$shop" "witness=$witness" "tls=$tls" "access=$access" "clocks=$clocks" \
-        "gray=$gray" "etcd=$etcd" >"$run/settings.new"
+        "gray=$gray" "etcd=$etcd" "uneven=$uneven" >"$run/settings.new"
     mv "$run/settings.new" "$run/settings"
 }
 

@@ -1,7 +1,7 @@
 # Bringing everything up, and taking everything down whatever state it is in.
 
 mode=namespaces store=rocksdb silos_per_datacenter=2 added_later=0 shards=8 wan_only=0 shop=0 witness=0 tls=off access=off jitter_ms=0
-clocks=0 gray=0 etcd=0
+clocks=0 gray=0 etcd=0 uneven=0
 declare -A round_trip_ms=([dc1:dc2]=10 [dc1:dc3]=25 [dc2:dc3]=40)
 declare -A programs=()
 settings=()
@@ -20,6 +20,7 @@ up() {
             --clocks) clocks=1 ;;
             --gray) gray=1 ;;
             --etcd) gray=1 etcd=1 ;;
+            --uneven) choose_uneven_network ;;
             --tls) tls=require ;;
             --secure) tls=require access=enforce ;;
             --add-later) added_later=1 ;;
@@ -38,7 +39,7 @@ up() {
     [ $shop -eq 0 ] || [ $wan_only -eq 0 ] || die $wrong_usage "up: --shop and --wan-only exclude each other"
     [ $clocks -eq 0 ] || [ $wan_only -eq 0 ] || die $wrong_usage "up: --clocks and --wan-only exclude each other"
     [ $gray -eq 0 ] || [[ $mode = namespaces && $wan_only -eq 0 ]] ||
-        die $wrong_usage "up: --gray and --etcd exclude --loopback and --wan-only"
+        die $wrong_usage "up: --gray, --etcd and --uneven exclude --loopback and --wan-only"
     [ $added_later -lt "$silos_per_datacenter" ] || die $wrong_usage "up: --add-later needs --silos 2 or 3: a datacenter begins with at least one silo"
     [ $added_later -eq 0 ] || [ $witness -eq 0 ] || die $wrong_usage "up: --add-later and --witness exclude each other"
     local pair
@@ -168,6 +169,7 @@ bring_up() {
     for silo in $(first_silos); do wait_for_silo "$silo"; done
     wait_for $silo_patience_seconds "${datacenters[0]}-a" "$(silo_folder "${datacenters[0]}-a")/silo.log" "seen all replicas run" system_ready
     [ "$shop" -eq 0 ] || start_shops
+    [ $uneven -eq 0 ] || make_uneven
 }
 
 end_of_up() {

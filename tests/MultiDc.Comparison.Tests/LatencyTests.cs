@@ -18,6 +18,7 @@ public sealed class LatencyTests
                 new("dc2", "etcd", "put", [140], 0),
                 new("dc1", "multidc", "lock", [.. Enumerable.Range(1, 200).Select(static each => (double)each)], 0),
                 new("dc2", "multidc", "lock", [], 2),
+                new("dc1", "multidc", "cached", [0.0214, 65.04], 0),
             ]);
         Assert.Equal(
             """
@@ -26,6 +27,7 @@ public sealed class LatencyTests
             | put | etcd | 60.0 | 140.0 | 60.0 | 140.0 | 2 | 0 |
             | put | multidc | 66.0 **×1.10** | 70.0 **×0.50** | 90.0 **×1.50** | 70.0 **×0.50** | 4 | 1 |
             | lock | multidc | 100.0 | – | 198.0 | – | 200 | 2 |
+            | cached | multidc | 0.021 | – | 65.0 | – | 2 | 0 |
 
             """,
             output.ToString());

@@ -33,7 +33,10 @@ internal sealed partial class Callers(IGrainFactory grains, ITransactionClient t
             case ["work", var bank, .. var named]:
                 (homes, isResting) = (named, false);
                 accounts = [.. homes.SelectMany(home => Enumerable.Range(0, AccountsOfHome).Select(number => $"{home}/{bank}-{number}"))];
-                Func<Task>[] steps = [.. homes.Select(home => (Func<Task>)(() => CountAsync(home))), BankAsync, () => AppendAsync(bank)];
+                Func<Task>[] steps =
+                [
+                    .. homes.Select(home => (Func<Task>)(() => CountAsync(home))), BankAsync, () => AppendAsync(bank), .. PriceSteps(bank),
+                ];
                 successes = new int[steps.Length];
                 working = Task.WhenAll(steps.Select(RepeatAsync));
                 return "";

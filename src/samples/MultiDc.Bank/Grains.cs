@@ -16,6 +16,18 @@ internal interface ICounterGrain : IGrainWithStringKey
     Task<string> GetClusterAsync();
 }
 
+/// <summary>A counter that rarely changes, and that other clusters read from their caches.</summary>
+internal interface IPriceGrain : IGrainWithStringKey
+{
+#if !RELEASE_0_3_0
+    [ReadOnly, OrleansProviders.CachedRead]
+#endif
+    Task<int> GetAsync();
+
+    /// <inheritdoc cref="ICounterGrain.IncrementAsync"/>
+    Task<int> IncrementAsync(int expected);
+}
+
 internal interface IAccountGrain : IGrainWithStringKey
 {
     [Transaction(TransactionOption.Join)]
@@ -33,11 +45,8 @@ internal interface IJournalGrain : IGrainWithStringKey
 }
 
 /// <summary>It answers from memory. That is right only if it has no second activation.</summary>
-internal sealed class CounterGrain([PersistentState("count")] IPersistentState<int> stored, IOptions<ClusterOptions> cluster)
-    : Grain, ICounterGrain
+internal abstract class NumberGrain(IPersistentState<int> stored) : Grain
 {
-    public Task<string> GetClusterAsync() => Task.FromResult(cluster.Value.ClusterId);
-
     public Task<int> GetAsync() => Task.FromResult(stored.State);
 
     public async Task<int> IncrementAsync(int expected)
@@ -61,6 +70,14 @@ internal sealed class CounterGrain([PersistentState("count")] IPersistentState<i
         }
     }
 }
+
+internal sealed class CounterGrain([PersistentState("count")] IPersistentState<int> stored, IOptions<ClusterOptions> cluster)
+    : NumberGrain(stored), ICounterGrain
+{
+    public Task<string> GetClusterAsync() => Task.FromResult(cluster.Value.ClusterId);
+}
+
+internal sealed class PriceGrain([PersistentState("price")] IPersistentState<int> stored) : NumberGrain(stored), IPriceGrain;
 
 [GenerateSerializer]
 internal sealed class Balance

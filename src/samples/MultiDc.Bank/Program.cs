@@ -57,7 +57,9 @@ builder.UseOrleans(silo =>
 });
 using var host = builder.Build();
 await host.StartAsync();
-Func<string[], Task<string>> obey = ActivatorUtilities.CreateInstance<Callers>(host.Services, events).ObeyAsync;
+var callers = ActivatorUtilities.CreateInstance<Callers>(host.Services, events);
+using var hits = callers.RecordHits();
+Func<string[], Task<string>> obey = callers.ObeyAsync;
 #if !RELEASE_0_3_0
 if (hasStreams)
 {

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Net;
 using System.Text.Json;
 using MultiDc.CommandLine;
 using MultiDc.Comparison.Latency;
@@ -14,18 +15,20 @@ internal static class LatencyCommand
     private static Command CreateGenerator()
     {
         var datacenter = new Option<string>("--datacenter") { Description = "Where this process runs.", Required = true };
+        var address = new Option<string>("--address") { Description = "This datacenter's IP address on the WAN.", Required = true };
         var multidc = new Option<string>("--multidc") { Description = "MultiDc's connection string.", Required = true };
         var etcd = new Option<string>("--etcd") { Description = "The URL of etcd's leader.", Required = true };
         var command = new Command("generate", "Reads one order from each line of input, and prints one line of results. Both are JSON.")
         {
-            datacenter, multidc, etcd,
+            datacenter, address, multidc, etcd,
         };
         command.SetAction(async (parsed, stop) =>
         {
             var here = parsed.GetRequiredValue(datacenter);
             var time = TimeProvider.System;
             await using var operations = new LatencyOperations(
-                here, parsed.GetRequiredValue(multidc), new(parsed.GetRequiredValue(etcd)), time);
+                here, IPAddress.Parse(parsed.GetRequiredValue(address)), parsed.GetRequiredValue(multidc),
+                new(parsed.GetRequiredValue(etcd)), time);
             var loads = new Dictionary<Load, PacedLoad>();
             using var input = new StreamReader(Console.OpenStandardInput());
             while (await input.ReadLineAsync(stop) is { } line)

@@ -11,32 +11,53 @@ using Orleans.Configuration;
 
 namespace MultiDc.Comparison.Latency;
 
-/// <summary>One datacenter's application, with global grains, streams and sessions. Its silo is a cluster of its own.</summary>
+/// <summary>One datacenter's silos with global grains. Each silo is a cluster of its own.</summary>
 internal static class ApplicationHost
 {
     public const string StreamProvider = "events";
 
-    private static readonly Type[] Classes = [typeof(EntryGrain), typeof(FirstEventGrain)];
-
+    /// <summary>An application that runs only in this datacenter, with global grains, streams and sessions.</summary>
     public static IHost Build(string datacenter, IPEndPoint address, string connection, string keyspace)
     {
-        var builder = Host.CreateEmptyApplicationBuilder(new());
-        builder.Configuration.AddCommandLine([$"MultiDc:Application=latency-{datacenter}", $"ConnectionStrings:multidc={connection}"]);
-        builder.Logging.AddSimpleConsole().SetMinimumLevel(LogLevel.Warning);
-        builder.Services.Configure<ConsoleLoggerOptions>(static console => console.LogToStandardErrorThreshold = LogLevel.Trace);
+        var builder = CreateBuilder($"latency-{datacenter}", connection, [typeof(EntryGrain), typeof(FirstEventGrain)]);
         builder.Services.AddSingleton(new ConcurrentDictionary<string, TaskCompletionSource>());
         builder.Services.AddMultiDcCache(cache => cache.Keyspace = keyspace);
-        builder.Services.PostConfigure<GrainTypeOptions>(static types => types.Classes.RemoveWhere(IsOfAnotherBenchmark));
-        builder.UseOrleans(silo => silo
-            .Configure<ClusterOptions>(cluster => cluster.ClusterId = datacenter)
-            .UseDevelopmentClustering(address)
-            .ConfigureEndpoints(address.Address, address.Port, gatewayPort: 0, listenOnAnyHostAddress: false)
-            .AddMultiDcGrainStorageAsDefault(storage => storage.Keyspace = keyspace)
+        builder.UseOrleans(silo => FormCluster(silo, datacenter, address, keyspace)
             .AddMultiDcStreams(StreamProvider)
             .UseMultiDcGlobalGrains(static global => global.AllApplicationGrains = true));
         return builder.Build();
     }
 
-    private static bool IsOfAnotherBenchmark(Type type) => !Classes.Contains(type)
-        && type.Assembly.GetName().Name is ("MultiDc.Comparison" or "MultiDc.Comparison.Servers" or "MultiDc.Trials");
+    /// <summary>A cluster of the application that all datacenters share for reads. The other clusters must reach its address.</summary>
+    public static IHost BuildShared(string datacenter, IPEndPoint address, string connection, string keyspace)
+    {
+        var builder = CreateBuilder("latency-reads", connection, [typeof(CachedReadGrain), typeof(LocalReadGrain)]);
+        builder.UseOrleans(silo => FormCluster(silo, datacenter, address, keyspace).UseMultiDcGlobalGrains(static global =>
+        {
+            global.AllApplicationGrains = true;
+            global.ClusterGrains.Add(typeof(LocalReadGrain));
+            global.Home = static grain => $"{grain.Key}".Split('/')[0];
+        }));
+        return builder.Build();
+    }
+
+    private static HostApplicationBuilder CreateBuilder(string application, string connection, Type[] classes)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(new());
+        builder.Configuration.AddCommandLine([$"MultiDc:Application={application}", $"ConnectionStrings:multidc={connection}"]);
+        builder.Logging.AddSimpleConsole().SetMinimumLevel(LogLevel.Warning);
+        builder.Services.Configure<ConsoleLoggerOptions>(static console => console.LogToStandardErrorThreshold = LogLevel.Trace);
+        builder.Services.PostConfigure<GrainTypeOptions>(
+            types => types.Classes.RemoveWhere(type => IsOfBenchmark(type) && !classes.Contains(type)));
+        return builder;
+    }
+
+    private static ISiloBuilder FormCluster(ISiloBuilder silo, string datacenter, IPEndPoint address, string keyspace) => silo
+        .Configure<ClusterOptions>(cluster => cluster.ClusterId = datacenter)
+        .UseDevelopmentClustering(address)
+        .ConfigureEndpoints(address.Address, address.Port, gatewayPort: 0, listenOnAnyHostAddress: false)
+        .AddMultiDcGrainStorageAsDefault(storage => storage.Keyspace = keyspace);
+
+    private static bool IsOfBenchmark(Type type) =>
+        type.Assembly.GetName().Name is "MultiDc.Comparison" or "MultiDc.Comparison.Servers" or "MultiDc.Trials";
 }

@@ -17,17 +17,20 @@ namespace MultiDc.Comparison.Latency;
 internal delegate Task<TimeSpan> TimedOperation(int key);
 
 /// <summary>The operations of one datacenter's load generator, and the connections and silos that they need.</summary>
-internal sealed class LatencyOperations(string datacenter, string connection, Uri etcdLeader, TimeProvider time) : IAsyncDisposable
+internal sealed class LatencyOperations(string datacenter, IPAddress wanAddress, string connection, Uri etcdLeader, TimeProvider time)
+    : IAsyncDisposable
 {
     public const int Keys = 128;
 
     // Each datacenter has its own network namespace.
     private const int FirstSiloPort = 11700;
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan JoinPatience = TimeSpan.FromMinutes(3);
 
     private readonly BenchData data = new(Keys, valueBytes: 256, seed: 1);
     private readonly List<IHost> silos = [];
     private readonly Dictionary<string, IServiceProvider> applications = [];
+    private readonly Dictionary<string, IGrainFactory> sharedApplications = [];
     private IMultiDcConnection? client;
     private MultiDcLocks? locks;
     private EtcdTarget? etcd;
@@ -50,6 +53,8 @@ internal sealed class LatencyOperations(string datacenter, string connection, Ur
             "activation" => PrepareActivations(await StartApplicationAsync(keyspace, stop)),
             "session" => await PrepareSessionsAsync(await StartApplicationAsync(keyspace, stop), stop),
             "event" => PrepareFirstEvents(await StartApplicationAsync(keyspace, stop), stop),
+            "cached" => await PrepareCachedReadsAsync(await JoinSharedApplicationAsync(keyspace, stop), stop),
+            "local" => await PrepareLocalReadsAsync(await JoinSharedApplicationAsync(keyspace, stop)),
             "transaction" => Timed(key => IncrementAsync(client.Keyspace(keyspace), $"counter/{datacenter}-{key}", stop)),
             _ => await PrepareKeysAsync(new MultiDcTarget(client, null, keyspace, Timeout), workload, stop),
         };
@@ -128,6 +133,54 @@ internal sealed class LatencyOperations(string datacenter, string connection, Ur
 
         return services;
     }
+
+    private async Task<IGrainFactory> JoinSharedApplicationAsync(string keyspace, CancellationToken stop)
+    {
+        if (!sharedApplications.TryGetValue(keyspace, out var grains))
+        {
+            var host = ApplicationHost.BuildShared(datacenter, new(wanAddress, FirstSiloPort + silos.Count), connection, keyspace);
+            await host.StartAsync(stop);
+            silos.Add(host);
+            grains = sharedApplications[keyspace] = host.Services.GetRequiredService<IGrainFactory>();
+        }
+
+        return grains;
+    }
+
+    // The grain lives in the nearest other datacenter, so a miss costs the one round trip that the cache should save.
+    private async Task<TimedOperation> PrepareCachedReadsAsync(IGrainFactory grains, CancellationToken stop)
+    {
+        var home = datacenter == "dc1" ? "dc2" : "dc1";
+        var startedAt = time.GetTimestamp();
+        while (time.GetElapsedTime(startedAt) < JoinPatience)
+        {
+            // A grain is activated elsewhere until its home's silo has started.
+            var grain = grains.GetGrain<ICachedReadGrain>($"{home}/{Guid.NewGuid()}");
+            if (await grain.GetClusterAsync() == home)
+            {
+                return TimedRead(grain.GetClusterAsync, home);
+            }
+
+            await Task.Delay(TimeSpan.FromSeconds(1), time, stop);
+        }
+
+        throw new TimeoutException($"the cluster {home} has not joined the application");
+    }
+
+    private async Task<TimedOperation> PrepareLocalReadsAsync(IGrainFactory grains)
+    {
+        var grain = grains.GetGrain<ILocalReadGrain>(datacenter);
+        await grain.GetClusterAsync();
+        return TimedRead(grain.GetClusterAsync, datacenter);
+    }
+
+    private TimedOperation TimedRead(Func<Task<string>> getCluster, string expected) => Timed(async _ =>
+    {
+        if (await getCluster() != expected)
+        {
+            throw new InvalidOperationException($"the grain has left {expected}");
+        }
+    });
 
     private TimedOperation PrepareActivations(IServiceProvider application)
     {

@@ -42,6 +42,8 @@ internal static class LatencyTable
             return "–";
         }
 
-        return baseline is null ? Invariant($"{figure:0.0}") : Invariant($"{figure:0.0} **×{figure / baseline:0.00}**");
+        // Calls that stay in the process take microseconds.
+        var milliseconds = figure < 1 ? Invariant($"{figure:0.000}") : Invariant($"{figure:0.0}");
+        return baseline is null ? milliseconds : Invariant($"{milliseconds} **×{figure / baseline:0.00}**");
     }
 }

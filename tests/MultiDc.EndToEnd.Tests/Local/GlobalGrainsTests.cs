@@ -26,6 +26,6 @@ public sealed class GlobalGrainsWanTests(ITestOutputHelper output)
         await local.DoAsync("up", "--no-build", "--silos", "1");
         var plain = await local.DrillAsync("grains", "--without-global-grains");
         Assert.Contains("not linearizable", $"{plain.GetProperty("problems")}");
-        GlobalGrainsTests.RequireKept(await local.DrillAsync("grains", "--rounds", "3"), faults: 12);
+        GlobalGrainsTests.RequireKept(await local.DrillAsync("grains", "--rounds", "3", "--switch"), faults: 13);
     }
 }

@@ -48,6 +48,7 @@ public sealed class GrainsCommandTests
     [Theory]
     [InlineData("1 1 increment a 0|2 3 get a |2 4 1|3 5 get a |3 6 0", "")]
     [InlineData("1 1 increment a 0|1 2 0|2 3 get a |2 4 0|", "not linearizable")]
+    [InlineData("1 1 increment a 0|1 2 0|2 3 cached-get a |3 4 hit  |3 4 |2 5 0|", "not linearizable")]
     [InlineData("1 1 increment a 0|1 2 1|", "not linearizable")]
     [InlineData("1 1 audit  |1 2 5|", "a sum other than 0")]
     [InlineData("1 1 append j x|1 2 x|2 3 list j |2 4 y,y|", "lacks 1 acknowledged events, and repeats 1")]
@@ -55,5 +56,27 @@ public sealed class GrainsCommandTests
     {
         var found = string.Concat(new GrainHistory([.. GrainHistory.Parse(events.Replace('|', '\n'))]).FindProblems());
         Assert.True(problem == "" ? found == "" : found.Contains(problem), found);
+    }
+
+    [Theory]
+    [InlineData("dc1/price", 4, 9, true)]
+    [InlineData("dc1/price", 1, 2, false)]
+    [InlineData("dc1/price", 6, 9, false)]
+    [InlineData("dc1", 4, 9, false)]
+    public void The_drill_excuses_only_stale_prices_and_only_while_they_are_not_global(string key, long from, long to, bool isExcused)
+    {
+        var history = new GrainHistory([new("increment", key, "0", 1, 2, "0"), new("cached-get", key, "", 3, 5, "0")]);
+        Assert.Equal(isExcused, !history.WithoutPriceReads(from, to).FindProblems().Any());
+    }
+
+    [Fact]
+    public void Cached_reads_without_a_hit_prove_nothing()
+    {
+        string[] kinds = ["get", "increment", "transfer", "audit", "append", "list"];
+        GrainCall[] others = [.. kinds.Select(static kind => new GrainCall(kind, kind, "0", 1, 2, "0"))];
+        var read = new GrainCall("cached-get", "dc1/price", "", 1, 2, "0");
+        Assert.True(new GrainsReport(new(others), []).IsKept);
+        Assert.False(new GrainsReport(new([.. others, read]), []).IsKept);
+        Assert.True(new GrainsReport(new([.. others, read, new("hit", "", "", 1, 1, "")]), []).IsKept);
     }
 }

@@ -23,7 +23,8 @@ internal static class SampleReports
         ["wiped-store.violated"] = Faults(isKept: false),
         ["partition.registers"] = Registers(),
         ["grains"] = new Trials.Drills.GlobalGrains.GrainsReport(
-            new([new("audit", "", "", 1, 2, "5")]), [new("dc2 is cut off", "dc2", 0, System.Diagnostics.Stopwatch.Frequency)]),
+            new([new("audit", "", "", 1, 2, "5"), new("cached-get", "dc2/price", "", 3, 5, "0"), new("hit", "", "", 4, 4, "")]),
+            [new("dc2 is cut off", "dc2", 0, System.Diagnostics.Stopwatch.Frequency)]),
         ["gray"] = GrayDrillTests.Report(),
         ["streams"] = StreamsDrillTests.Report(parked: 0),
         ["streams.violated"] = StreamsDrillTests.Report(parked: 1),

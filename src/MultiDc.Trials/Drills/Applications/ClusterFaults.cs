@@ -42,6 +42,25 @@ internal sealed class ClusterFaults(ApplicationClusters clusters, DrillStage sta
             () => stage.ObserveAsync(clusters.Keyspace));
     }
 
+    /// <summary>Turns global grains off and on again for one grain type. The fault lasts until they are on.</summary>
+    public async Task<ClusterFault> SwitchAsync(string type)
+    {
+        var what = $"global grains are turned off and on for {type}";
+        var name = clusters.Names[0];
+        var from = stage.Time.GetTimestamp();
+        await stage.FaultAsync(what, name, [], TurnOffAsync, TimeSpan.Zero, () => RunGrainsAsync(name, "on", clusters.Names));
+        var fault = new ClusterFault(what, name, from, stage.Time.GetTimestamp());
+        caused.Add(fault);
+        await clusters.LetWorkAsync();
+        return fault;
+
+        async Task TurnOffAsync()
+        {
+            await RunGrainsAsync(name, "off", type);
+            await clusters.LetWorkAsync();
+        }
+    }
+
     private async Task PlayAsync(int rounds, Func<string, Task>[] round)
     {
         await clusters.LetWorkAsync();
@@ -103,11 +122,10 @@ internal sealed class ClusterFaults(ApplicationClusters clusters, DrillStage sta
             ClusterFaultKind.Partition, $"{name} is cut off", name, () => stage.DoAsync("cut", name), () => stage.DoAsync("heal"));
     }
 
-    private Task DrainAsync(string name)
-    {
-        return CauseAsync(ClusterFaultKind.Drain, $"cluster {name} is drained", name, () => RunAsync("drain"), () => RunAsync("open"));
+    private Task DrainAsync(string name) => CauseAsync(
+        ClusterFaultKind.Drain, $"cluster {name} is drained", name, () => RunGrainsAsync(name, "drain", name),
+        () => RunGrainsAsync(name, "open", name));
 
-        Task RunAsync(string verb) =>
-            stage.DoAsync("multidc", name, "grains", verb, clusters.Application, name, "--keyspace", clusters.Keyspace, "--timeout", "180");
-    }
+    private Task RunGrainsAsync(string datacenter, string verb, params string[] arguments) => stage.DoAsync(
+        ["multidc", datacenter, "grains", verb, clusters.Application, .. arguments, "--keyspace", clusters.Keyspace, "--timeout", "180"]);
 }

@@ -8,6 +8,11 @@ internal sealed record GrainCall(string Kind, string Key, string Argument, long 
 /// <summary>Judges the calls that the processes of <c>multidc-bank</c> have recorded.</summary>
 internal sealed class GrainHistory(IReadOnlyList<GrainCall> calls)
 {
+    public const string CachedGet = "cached-get";
+
+    /// <summary>Marks the moment at which a cache has answered a <see cref="CachedGet"/>.</summary>
+    public const string Hit = "hit";
+
     public IReadOnlyList<GrainCall> Calls => calls;
 
     public static GrainHistory Read(IEnumerable<string> files) => new([.. files.SelectMany(static file => Parse(File.ReadAllText(file)))]);
@@ -28,11 +33,18 @@ internal sealed class GrainHistory(IReadOnlyList<GrainCall> calls)
 
     public IEnumerable<GrainCall> Answered(string kind) => calls.Where(call => call.Kind == kind && call.End is not null);
 
+    /// <summary>
+    /// Leaves out the reads of prices between two timestamps. While prices are not global, each cluster answers from its own activation.
+    /// Their writes remain, because ETags still order them.
+    /// </summary>
+    public GrainHistory WithoutPriceReads(long from, long to) =>
+        new([.. calls.Where(call => !(IsPrice(call) && !Writes(call) && call.End >= from && call.Start <= to))]);
+
     /// <param name="freshFrom">Answers from memory that began before this may be stale.</param>
     public IEnumerable<string> FindProblems(long freshFrom = 0)
     {
-        var operations = calls.Where(static call => call is { Kind: "increment" } or { Kind: "get", End: not null }).Select(ToOperation)
-            .Where(operation => operation.Kind == OperationKind.Cas || operation.Start >= freshFrom);
+        var operations = calls.Where(static call => call is { Kind: "increment" } or { Kind: "get" or CachedGet, End: not null })
+            .Select(ToOperation).Where(operation => operation.Kind == OperationKind.Cas || operation.Start >= freshFrom);
         if (LinearizabilityChecker.Check([.. operations]) is not Linearizable and var verdict)
         {
             yield return $"the counters are not linearizable: {verdict.Explain()}";
@@ -55,10 +67,14 @@ internal sealed class GrainHistory(IReadOnlyList<GrainCall> calls)
         }
     }
 
+    private static bool IsPrice(GrainCall call) => call.Key.EndsWith("/price", StringComparison.Ordinal);
+
     // An increment that finds another value has only read it.
+    private static bool Writes(GrainCall call) => call.Kind == "increment" && (call.End is null || call.Result == call.Argument);
+
     private static Operation ToOperation(GrainCall call, int number)
     {
-        var writes = call.Kind == "increment" && (call.End is null || call.Result == call.Argument);
+        var writes = Writes(call);
         return new()
         {
             Client = number,

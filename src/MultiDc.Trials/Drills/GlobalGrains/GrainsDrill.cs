@@ -5,7 +5,7 @@ using static MultiDc.CommandLine.NumberOption;
 namespace MultiDc.Trials.Drills.GlobalGrains;
 
 /// <summary>The options of <c>multidc drill grains</c>.</summary>
-internal sealed record GrainsOptions(int Rounds, bool IsGlobal, string? Program);
+internal sealed record GrainsOptions(int Rounds, bool IsGlobal, bool Switches, string? Program);
 
 /// <summary>An application with a cluster in each datacenter. Its counters answer from memory, and its bank uses transactions.</summary>
 internal sealed class GrainsDrill() : Drill<GrainsOptions>(
@@ -19,27 +19,39 @@ internal sealed class GrainsDrill() : Drill<GrainsOptions>(
         {
             Description = "Run without global grains, to show that the drill then fails even without a fault.",
         };
+    private readonly Option<bool> switches = new("--switch")
+    {
+        Description = "After the last round, turn global grains off and on again for the class that has cached reads.",
+    };
     private readonly Option<FileInfo?> program = BankProgram.CreateOption();
 
-    protected override IEnumerable<Option> Options => [rounds, off, program, Brief];
+    protected override IEnumerable<Option> Options => [rounds, off, switches, program, Brief];
 
     protected override GrainsOptions Read(ParseResult parsed) =>
-        new(parsed.GetValue(rounds), !parsed.GetValue(off), parsed.GetValue(program)?.FullName);
+        new(parsed.GetValue(rounds), !parsed.GetValue(off), parsed.GetValue(switches), parsed.GetValue(program)?.FullName);
 
     protected override async Task<DrillReport> PlayAsync(GrainsOptions options, DrillStage stage)
     {
         var file = BankProgram.Find(options.Program, stage);
+        var name = options.IsGlobal ? "bank-with-prices" : "bank";
 
         // Transactions that a fault has met hold their locks until Orleans' timeouts, so a brief drill waits only for reads.
-        var bank = new ApplicationWorkload(file, options.IsGlobal ? "global" : "plain", "work bank", "successes", BriefProgress: "reads");
+        var bank = new ApplicationWorkload(
+            file, options.IsGlobal ? "global" : "plain", $"work {name}", "successes", BriefProgress: "reads");
         using var clusters = new ApplicationClusters(bank, stage);
         var faults = new ClusterFaults(clusters, stage);
+        ClusterFault? switchedOff = null;
         await clusters.StartAllAsync();
         if (options.IsGlobal)
         {
             await faults.PlayAsync(options.Rounds);
+            if (options.Switches)
+            {
+                switchedOff = await faults.SwitchAsync("price");
+            }
+
             await clusters.SendAllAsync("rest");
-            await clusters[clusters.Names[0]].SendAsync("check bank", stage.Stop);
+            await clusters[clusters.Names[0]].SendAsync($"check {name}", stage.Stop);
         }
         else
         {
@@ -47,6 +59,7 @@ internal sealed class GrainsDrill() : Drill<GrainsOptions>(
         }
 
         clusters.KillAll();
-        return new GrainsReport(GrainHistory.Read(clusters.EventFiles), faults.Caused);
+        var history = GrainHistory.Read(clusters.EventFiles);
+        return new GrainsReport(switchedOff is null ? history : history.WithoutPriceReads(switchedOff.From, switchedOff.To), faults.Caused);
     }
 }

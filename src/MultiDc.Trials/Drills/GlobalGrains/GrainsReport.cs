@@ -10,8 +10,24 @@ internal sealed class GrainsReport(GrainHistory history, IReadOnlyList<ClusterFa
 
     private readonly string[] problems = [.. history.FindProblems()];
 
-    protected override string? Weakness =>
-        Kinds.FirstOrDefault(kind => !history.Answered(kind).Any()) is { } kind ? $"no {kind} has succeeded" : null;
+    protected override string? Weakness
+    {
+        get
+        {
+            if (Kinds.FirstOrDefault(kind => !history.Answered(kind).Any()) is { } missing)
+            {
+                return $"no {missing} has succeeded";
+            }
+
+            // The program of an earlier release makes no cached reads.
+            var hasTried = history.Calls.Any(static call => call.Kind == GrainHistory.CachedGet);
+            return hasTried && CacheHits == 0 ? "no read was answered from a cache" : null;
+        }
+    }
+
+    private int CachedReads => history.Answered(GrainHistory.CachedGet).Count();
+
+    private int CacheHits => history.Answered(GrainHistory.Hit).Count();
 
     private int Failures => history.Calls.Count(static call => call.End is null);
 
@@ -21,6 +37,7 @@ internal sealed class GrainsReport(GrainHistory history, IReadOnlyList<ClusterFa
     [
         .. faults.Select(fault => $"fault        {fault.What}: its counter took no write for {Seconds(PauseOf(fault))}"),
         $"answered     {string.Join(", ", Kinds.Select(kind => $"{history.Answered(kind).Count():n0} {kind}s"))}",
+        $"cached       {CachedReads:n0} reads of prices with {CacheHits:n0} cache hits, {faults.Sum(HitsDuring):n0} of them during faults",
         $"failed       {Failures:n0} calls were refused or aborted, or have no known outcome",
     ];
 
@@ -29,10 +46,15 @@ internal sealed class GrainsReport(GrainHistory history, IReadOnlyList<ClusterFa
         Drill = "grains",
         Kept = IsKept,
         Problems = problems,
-        Faults = faults.Select(fault => new { fault.What, PauseSeconds = Rounded(PauseOf(fault)) }),
+        Faults = faults.Select(fault => new { fault.What, PauseSeconds = Rounded(PauseOf(fault)), CacheHits = HitsDuring(fault) }),
         Answered = Kinds.Select(kind => new { Kind = kind, Calls = history.Answered(kind).Count() }),
         Failures,
+        CachedReads,
+        CacheHits,
     };
+
+    private int HitsDuring(ClusterFault fault) =>
+        history.Answered(GrainHistory.Hit).Count(hit => hit.End > fault.From && hit.End < fault.To);
 
     // The longest time without a write of the counter whose home has the fault. A cluster that is cut off still answers reads for a while.
     private TimeSpan PauseOf(ClusterFault fault)

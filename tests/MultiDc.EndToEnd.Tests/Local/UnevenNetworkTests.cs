@@ -1,0 +1,44 @@
+using Xunit.Abstractions;
+
+namespace MultiDc.EndToEnd.Tests.Local;
+
+/// <summary>
+/// The drills with follower commits, where dc3 confirms a write long before the leader knows that it is committed. On an even network,
+/// the leader learns of a commit before a read can finish, which hides mistakes.
+/// </summary>
+[Trait("Tier", "long")]
+public sealed class UnevenNetworkTests(ITestOutputHelper output)
+{
+    private static readonly string Bank = Repository.PathOf("src", "samples", "MultiDc.Bank", "bin", "Release", "net10.0", "multidc-bank");
+
+    [NamespacesFact]
+    public Task Grains_streams_and_the_bank_stay_right() => DrillAsync(Bank);
+
+    [NamespacesFact]
+    public async Task They_stay_right_beside_silos_of_0_5_0()
+    {
+        var prepared = await new TestProcess("bash", Repository.PathOf("tests", "MultiDc.Upgrade.Tests", "prepare.sh"), "0.5.0").RunAsync();
+        var earlier = prepared.EnsureSuccess().Output.TrimEnd('\n');
+
+        // The third argument is the cluster. The application's earlier silo is in dc2, so that cached reads still cross the slow link.
+        using var folder = new TemporaryFolder();
+        var mixed = folder.File("mixed-bank");
+        await File.WriteAllTextAsync(
+            mixed, $"#!/bin/sh\n[ \"$3\" != dc2 ] || exec '{earlier}/bank/multidc-bank' \"$@\"\nexec '{Bank}' \"$@\"\n");
+        (await new TestProcess("chmod", "+x", mixed).RunAsync()).EnsureSuccess();
+        await DrillAsync(mixed, "--program", $"dc3={earlier}/silo/multidc");
+    }
+
+    private async Task DrillAsync(string application, params string[] upOptions)
+    {
+        await using var local = new LocalDatacenters(output) { Limit = TimeSpan.FromMinutes(20) };
+        await local.DoAsync(["up", "--no-build", "--silos", "1", "--uneven", .. upOptions]);
+        await local.DoAsync("multidc", "dc1", "keyspace", "alter", "default", "--follower-commits", "on", "--timeout", "120");
+
+        var grains = await local.DrillAsync("grains", "--brief", "--switch", "--program", application);
+        GlobalGrainsTests.RequireKept(grains, faults: 5);
+        Assert.True(grains.GetProperty("cacheHits").GetInt32() > 0, $"{grains}");
+        GlobalGrainsTests.RequireKept(await local.DrillAsync("streams", "--brief", "--program", application), faults: 5);
+        GlobalGrainsTests.RequireKept(await local.DrillAsync("bank"), faults: 2);
+    }
+}
