@@ -12,7 +12,7 @@ public sealed class UnevenNetworkTests(ITestOutputHelper output)
     private static readonly string Bank = Repository.PathOf("src", "samples", "MultiDc.Bank", "bin", "Release", "net10.0", "multidc-bank");
 
     [NamespacesFact]
-    public Task Grains_streams_and_the_bank_stay_right() => DrillAsync(Bank);
+    public Task Keys_grains_streams_and_the_bank_stay_right() => DrillAsync(Bank);
 
     [NamespacesFact]
     public async Task They_stay_right_beside_silos_of_0_5_0()
@@ -34,6 +34,10 @@ public sealed class UnevenNetworkTests(ITestOutputHelper output)
         await using var local = new LocalDatacenters(output) { Limit = TimeSpan.FromMinutes(20) };
         await local.DoAsync(["up", "--no-build", "--silos", "1", "--uneven", .. upOptions]);
         await local.DoAsync("multidc", "dc1", "keyspace", "alter", "default", "--follower-commits", "on", "--timeout", "120");
+
+        // Of these drills, this one reads most often right after a write, so it is the one that finds known bug 120a.
+        var keys = await local.DrillAsync("partition", "--rounds", "1");
+        Assert.True(keys.GetProperty("kept").GetBoolean(), $"{keys}");
 
         var grains = await local.DrillAsync("grains", "--brief", "--switch", "--program", application);
         GlobalGrainsTests.RequireKept(grains, faults: 5);
