@@ -27,7 +27,8 @@ usage: latency.sh [OPTION...]      as root: measures each datacenter's latency f
   --systems "etcd multidc multidc+follower-commits"
                                    the last is a second keyspace, with --follower-commits on; default: all three
   --workloads "put get grain activation lock session transaction event cached local"
-                                   see infra/bench/README.md; etcd runs only put and get; default: all
+                                   the default. There are also transfer, orleans-cold and orleans-warm. etcd runs only put and get.
+                                   See infra/bench/README.md
   --round-trips "65 75 135"        milliseconds for dc1-dc2, dc1-dc3 and dc2-dc3
   --leaders auto|together|spread   auto: MultiDc's default policy; together: pinned to dc1, which saves the wait; default: auto
   --gather-seconds N               how long the warm-up may last until the leaders of "auto" have settled; default: 90
@@ -49,7 +50,7 @@ require_value() { [[ $2 =~ ^($3)$ ]] || die $wrong_usage "'$2' is not a valid va
 
 take_options() {
     local name system='(etcd|multidc|multidc\+follower-commits)'
-    local workload='(put|get|grain|activation|lock|session|transaction|event|cached|local)'
+    local workload='(put|get|grain|activation|lock|session|transaction|event|cached|local|transfer|orleans-cold|orleans-warm)'
     while [ $# -gt 0 ]; do
         case $1 in
             --help | -h) usage && exit 0 ;;
@@ -91,6 +92,7 @@ start_systems() {
     trap 'stop_servers; "$local_sh" -q down' EXIT
     for system in "${systems[@]}"; do
         case $system in etcd) start_etcd ;; *+*) create_keyspace "$system" ;; esac
+        if [ "$system" != etcd ] && is_one_of transfer "${workloads[@]}"; then alter_keyspace "$system" --transactions on; fi
         keep_leaders_spread "$system"
     done
 

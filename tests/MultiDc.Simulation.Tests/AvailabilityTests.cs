@@ -50,6 +50,7 @@ public sealed class AvailabilityTests(ITestOutputHelper output)
     [InlineData(20270304632)] // A narrow link delays pings by just under the threshold, and puts by much more.
     [InlineData(20270405847)] // A small write makes room for dozens of large ones, which delay a lease renewal.
     [InlineData(20270405995)] // On slow disks, the few writes that waited for a session arrive together, and count as an overload.
+    [InlineData(20270604821)] // In a stretched cluster, one link is cut for about a second at a time.
     public async Task A_seed_that_once_failed_finds_no_violation(long seed) =>
         Assert.StartsWith("no violation", await world.RunAsync(["run", "--seed", $"{seed}"]), StringComparison.Ordinal);
 

@@ -19,11 +19,13 @@ internal static class ApplicationHost
     /// <summary>An application that runs only in this datacenter, with global grains, streams and sessions.</summary>
     public static IHost Build(string datacenter, IPEndPoint address, string connection, string keyspace)
     {
-        var builder = CreateBuilder($"latency-{datacenter}", connection, [typeof(EntryGrain), typeof(FirstEventGrain)]);
+        Type[] classes = [typeof(EntryGrain), typeof(FirstEventGrain), typeof(AccountGrain)];
+        var builder = CreateBuilder($"latency-{datacenter}", connection, classes);
         builder.Services.AddSingleton(new ConcurrentDictionary<string, TaskCompletionSource>());
         builder.Services.AddMultiDcCache(cache => cache.Keyspace = keyspace);
         builder.UseOrleans(silo => FormCluster(silo, datacenter, address, keyspace)
             .AddMultiDcStreams(StreamProvider)
+            .UseTransactions()
             .UseMultiDcGlobalGrains(static global => global.AllApplicationGrains = true));
         return builder.Build();
     }

@@ -56,6 +56,9 @@ internal sealed class LatencyOperations(string datacenter, IPAddress wanAddress,
             "cached" => await PrepareCachedReadsAsync(await JoinSharedApplicationAsync(keyspace, stop), stop),
             "local" => await PrepareLocalReadsAsync(await JoinSharedApplicationAsync(keyspace, stop)),
             "transaction" => Timed(key => IncrementAsync(client.Keyspace(keyspace), $"counter/{datacenter}-{key}", stop)),
+            "transfer" => Timed(key => TransferAsync(client.Keyspace(keyspace), $"account/{datacenter}-{key}", stop)),
+            "orleans-cold" => PrepareColdTransactions(await StartApplicationAsync(keyspace, stop)),
+            "orleans-warm" => await PrepareWarmTransactionsAsync(await StartApplicationAsync(keyspace, stop)),
             _ => await PrepareKeysAsync(new MultiDcTarget(client, null, keyspace, Timeout), workload, stop),
         };
     }
@@ -90,6 +93,34 @@ internal sealed class LatencyOperations(string datacenter, IPAddress wanAddress,
 
     private static Task IncrementAsync(MultiDcKeyspace keyspace, string key, CancellationToken stop) =>
         keyspace.TransactAsync(async transaction => transaction.Put(key, $"{await transaction.GetNumberAsync(key) + 1}"), stop);
+
+    private static Task TransferAsync(MultiDcKeyspace keyspace, string pair, CancellationToken stop) => keyspace.TransactAsync(
+        async transaction =>
+        {
+            transaction.Put($"{pair}/from", $"{await transaction.GetNumberAsync($"{pair}/from") - 1}");
+            transaction.Put($"{pair}/to", $"{await transaction.GetNumberAsync($"{pair}/to") + 1}");
+        },
+        stop);
+
+    private static Task TransferAsync(IServiceProvider application, string pair)
+    {
+        var grains = application.GetRequiredService<IGrainFactory>();
+        return application.GetRequiredService<ITransactionClient>().RunTransaction(TransactionOption.Create, () => Task.WhenAll(
+            grains.GetGrain<IAccountGrain>($"{pair}-from").AddAsync(-1), grains.GetGrain<IAccountGrain>($"{pair}-to").AddAsync(1)));
+    }
+
+    private TimedOperation PrepareColdTransactions(IServiceProvider application) =>
+        Timed(_ => TransferAsync(application, $"{Guid.NewGuid()}"));
+
+    private async Task<TimedOperation> PrepareWarmTransactionsAsync(IServiceProvider application)
+    {
+        foreach (var keys in Enumerable.Range(0, Keys).Chunk(16))
+        {
+            await Task.WhenAll(keys.Select(key => TransferAsync(application, $"{key}")));
+        }
+
+        return Timed(key => TransferAsync(application, $"{key}"));
+    }
 
     private async Task<TimedOperation> PrepareKeysAsync(IBenchTarget target, string workload, CancellationToken stop)
     {
