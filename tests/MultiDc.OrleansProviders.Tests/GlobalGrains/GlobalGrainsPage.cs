@@ -3,7 +3,7 @@ using MultiDc.OrleansProviders.Tests.Silos;
 
 namespace MultiDc.OrleansProviders.Tests.GlobalGrains;
 
-/// <summary>The code of docs/develop/global-grains.md, word for word. It is only compiled.</summary>
+/// <summary>The code of docs/develop/global-grains.md and cached-reads.md, word for word. It is only compiled.</summary>
 internal static class GlobalGrainsPage
 {
     public static void AddGlobalSilo(HostApplicationBuilder builder)
@@ -22,6 +22,20 @@ internal static class GlobalGrainsPage
         builder.UseOrleansClient(client => client
             .UseMultiDcClustering(options => options.Keyspace = "shop-cluster")
             .UseMultiDcGlobalGrains());
+        #endregion
+    }
+
+    public static void FollowCallers(ISiloBuilder silo)
+    {
+        #region Following
+        silo.UseMultiDcGlobalGrains(options => options.FollowCallers = true);
+        #endregion
+    }
+
+    public static void CheckCachedReads(ISiloBuilder silo)
+    {
+        #region Checking
+        silo.UseMultiDcGlobalGrains(options => options.CheckCachedReads = true);
         #endregion
     }
 

@@ -14,6 +14,7 @@ public sealed partial class CodeBlockTests
         "tests/MultiDc.AspNetCore.Tests/PageExamples.cs",
         "tests/MultiDc.Consul.Tests/DotNet/PageExamples.cs",
         "tests/MultiDc.Examples/ApplicationExamples.cs",
+        "tests/MultiDc.Examples/IProductGrain.cs",
         "tests/MultiDc.Orleans.Tests/OrleansPage.cs",
         "tests/MultiDc.Host.Tests/Backups/BackupPageTests.cs",
         "tests/MultiDc.Host.Tests/Examples/ReadmeHostingExamples.cs",
