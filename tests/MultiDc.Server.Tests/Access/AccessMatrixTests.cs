@@ -129,16 +129,18 @@ public sealed class AccessMatrixTests(AccessCluster shared, ITestOutputHelper ou
     public async Task Every_method_serves_those_who_have_the_right_and_nobody_else()
     {
         var cluster = shared.Cluster;
-        foreach (var role in Users.Select(static user => user.Role).OfType<AccessRole>())
+        AccessRole[] roles = [.. Users.Select(static user => user.Role).OfType<AccessRole>()];
+        foreach (var role in roles)
         {
             Assert.Null((await AccessCluster.RightsOf(cluster).GrantAsync(role)).Failure);
         }
 
+        // Other tests leave their own roles in the shared cluster, so a count of all roles would be reached too early.
         await cluster.WaitAsync(
             "all silos know the roles",
             () => Task.FromResult(cluster.Silos.Select(static silo => silo.Services.GetService(typeof(AccessKeeper)) as AccessKeeper)
-                .Select(static keeper => keeper!.Policy.Record.Roles.Length).Min()),
-            static known => known >= Users.Count(static user => user.Role is not null), static known => $"one knows {known}");
+                .Select(keeper => roles.Count(keeper!.Policy.Record.Roles.Contains)).Min()),
+            known => known == roles.Length, static known => $"one knows {known}");
 
         var wrong = new List<string>();
         foreach (var (door, method) in Doors())
