@@ -43,10 +43,11 @@ public sealed class CaRenewalTests(ITestOutputHelper output) : IAsyncLifetime, I
         var oldAuthority = ReadTrusted("east").Single();
         await silos.StartAllAsync();
         await silos.RunAsync("access", "grant", "shop", "write", "default");
+        await Task.WhenAll(BalancedSilos.Datacenters.Select(UntilPermittedAsync));
         await using var application = Connect();
         var client = application.GetRequiredService<IMultiDcClient>();
         await Poll.UntilAsync(
-            "the permission has arrived", async () => await client.PutAsync("default", "first", "1"), static result => result is Applied,
+            "the application can write", async () => await client.PutAsync("default", "first", "1"), static result => result is Applied,
             static result => $"{result}", BalancedSilos.Patience);
 
         using var done = new CancellationTokenSource();
@@ -98,6 +99,18 @@ public sealed class CaRenewalTests(ITestOutputHelper output) : IAsyncLifetime, I
             await Task.Delay(20, CancellationToken.None);
         }
     }
+
+    // Each silo learns of a grant by itself, so one successful write says nothing about the others.
+    private Task UntilPermittedAsync(string datacenter) => Poll.UntilAsync(
+        $"{datacenter} knows the permission",
+        () => RealCommand.RunAsync(
+            silos.Folder,
+            [
+                "whoami", "--gateway", $"{datacenter}={silos.GatewayOf(datacenter)}", "--datacenter", datacenter,
+                "--ca", silos.CaFileOf("shop"), "--identity", silos.CertificateOf("shop"),
+            ]),
+        static result => result.ExitCode == 0 && result.Out.Contains("write", StringComparison.Ordinal),
+        static result => $"{result}", BalancedSilos.Patience);
 
     private IEnumerable<string> ReadTrusted(string owner)
     {
