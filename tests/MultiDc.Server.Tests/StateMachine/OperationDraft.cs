@@ -63,7 +63,8 @@ internal static class OperationDraft
 
     private static readonly Gen<WriteOperation> AnyBatch = Gen.OneOf(Batch, Batch, BatchWithLease);
 
-    private static readonly Gen<WriteOperation> Operation = Gen.Select(Gen.Int[0, 11], Step, AnyBatch, Key, Value, LeaseOperation).Select(static (kind, step, batch, key, value, lease) => kind switch
+    private static readonly Gen<WriteOperation> Operation = Gen.Select(Gen.Int[0, 11], Step, AnyBatch, Key, Value, LeaseOperation)
+        .Select(static (kind, step, batch, key, value, lease) => kind switch
     {
         < 3 => batch,
         3 => new CompareAndSetOperation(key, value, value),
