@@ -25,6 +25,7 @@ public sealed class AvailabilityTests(ITestOutputHelper output)
     [InlineData(255)] // Only the clients' links flap.
     [InlineData(397)] // The catch-up throttle outlasts an overload.
     [InlineData(428)] // A congested link in a stretched cluster.
+    [InlineData(451)] // A witness stays with a leader that the only other full replica cannot reach.
     [InlineData(507)] // The local relay has the same flapping link as the client.
     [InlineData(641)] // One link is congested, and the other nearly so.
     [InlineData(645)] // Slow writes run out of sessions.
@@ -48,9 +49,13 @@ public sealed class AvailabilityTests(ITestOutputHelper output)
     [InlineData(20270205244)] // A pause just above the threshold is usually measured just below it.
     [InlineData(20270304147)] // The first burst of an overload leaves the write window too wide.
     [InlineData(20270304632)] // A narrow link delays pings by just under the threshold, and puts by much more.
+    [InlineData(20270405146)] // The leaders' own bulk data makes their silo look degraded.
     [InlineData(20270405847)] // A small write makes room for dozens of large ones, which delay a lease renewal.
     [InlineData(20270405995)] // On slow disks, the few writes that waited for a session arrive together, and count as an overload.
+    [InlineData(20270604324)] // Beside a witness, the successor falls behind before a very narrow link has degraded the leader.
     [InlineData(20270604821)] // In a stretched cluster, one link is cut for about a second at a time.
+    [InlineData(20270705919)] // A leader with lossy links steps down, and wins the next election.
+    [InlineData(20270705946)] // An overload moves the leaders to the only datacenter with a single replica.
     public async Task A_seed_that_once_failed_finds_no_violation(long seed) =>
         Assert.StartsWith("no violation", await world.RunAsync(["run", "--seed", $"{seed}"]), StringComparison.Ordinal);
 

@@ -25,6 +25,7 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
     private int pauseTimeouts;
     private long ticksSinceAttempt;
     private int ticksUnderDegradedLeader;
+    private int successorWaitsTicks;
     private bool wasLastLeader;
 
     // The leader's commit index when it last sent entries.
@@ -52,6 +53,11 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
     public void Hear(RaftMessage message)
     {
         witnessDelay.Hear(message);
+        if (message is PreVoteRequest request && node.Configuration.IsWitness(node.Id) && request.LastEntry.Index >= node.LastEntry.Index)
+        {
+            successorWaitsTicks = setup.Node.ElectionTimeoutTicks;
+        }
+
         if (message is AppendRequest { Entries.IsEmpty: false } append && append.Term >= node.Term)
         {
             appendedCommit = append.Commit;
@@ -79,8 +85,11 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
         var own = suspicions.Fitness;
         wasLastLeader = node.Leader.IsNone ? wasLastLeader : node.Leader == node.Id;
 
-        // A leader steps down only after an election timeout. If its only successor has not won by the next one, it is probably behind.
-        node.CampaignsLast = own != Fitness.Healthy && !(wasLastLeader && HasOneSuccessor);
+        // A leader that has lost its majority would probably lose it again. But it steps down only after an election timeout, and if its
+        // only successor has not won by the next one, that replica is probably behind.
+        var hasSteppedDown = wasLastLeader && node.Leader.IsNone;
+        node.CampaignsLast = (own != Fitness.Healthy || hasSteppedDown) && !(wasLastLeader && HasOneSuccessor);
+        successorWaitsTicks = Math.Max(0, successorWaitsTicks - ticks);
         ticksSinceAttempt += ticks;
         ignoredTicksLeft = Math.Max(0, ignoredTicksLeft - ticks);
         witnessDelay.CountTicks(ticks, own);
@@ -127,7 +136,11 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
 
         var isLeaderDegraded = members.Of(node.Leader) == Fitness.Degraded && !suspicions.IsDegraded;
         ticksUnderDegradedLeader = isLeaderDegraded ? ticksUnderDegradedLeader + ticks : 0;
-        var isLeaderSlow = ticksUnderDegradedLeader > setup.Node.ElectionTimeoutTicks || suspicions.IsCongested(datacenter);
+
+        // Beside a witness, nothing is committed while the other full voter misses the leader, so a doubt about the leader is enough.
+        var isLeaderMissed = successorWaitsTicks > 0 && members.Of(node.Leader) != Fitness.Healthy && !suspicions.IsDegraded;
+        var isLeaderSlow =
+            ticksUnderDegradedLeader > setup.Node.ElectionTimeoutTicks || suspicions.IsCongested(datacenter) || isLeaderMissed;
         if (node.TicksUntilLeaderIsLate == 0 && (isLeaderDegraded || suspicions.IsSuspected(datacenter)))
         {
             PumpLog.Suspected(setup.Logger, setup.Sender.Address, datacenter);

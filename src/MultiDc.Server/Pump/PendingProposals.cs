@@ -7,7 +7,7 @@ namespace MultiDc.Server.Pump;
 /// The proposals that are not decided yet. A proposal is decided when the entry at its index is applied. If that is another entry, the
 /// proposal never happens. The loss of the leadership decides nothing.
 /// </summary>
-internal sealed class PendingProposals(TimeProvider time, StoreTimer? store)
+internal sealed class PendingProposals(TimeProvider time, SiloLoad? load)
 {
     // A lease renewal cannot overtake the entries before it in the log. With a lease of five seconds, it must finish in less than three.
     private static readonly TimeSpan QueueTarget = TimeSpan.FromSeconds(1.25);
@@ -85,7 +85,9 @@ internal sealed class PendingProposals(TimeProvider time, StoreTimer? store)
             if (request.Write is { } write && request.ProposedAs!.Value.Term == writesTerm && writes.Remove(write, out var open))
             {
                 writeBytes -= WriteWindow.SizeOf(open.Request.WaitingBytes);
-                window.Note(time.GetElapsedTime(open.ProposedAt), open.BytesInProgress);
+                var took = time.GetElapsedTime(open.ProposedAt);
+                window.Note(took, open.BytesInProgress);
+                load?.NoteCommit(took, open.BytesInProgress);
             }
             else if (request.OpeningId is { } opening && request.ProposedAs!.Value.Term == writesTerm)
             {
@@ -145,7 +147,7 @@ internal sealed class PendingProposals(TimeProvider time, StoreTimer? store)
     // A shorter queue does not make a slow disk flush sooner.
     private TimeSpan FindTarget()
     {
-        var target = QueueTarget + (2 * (store?.Read().Flush ?? TimeSpan.Zero));
+        var target = QueueTarget + (2 * (load?.Timer.Read().Flush ?? TimeSpan.Zero));
         return target < WriteWindow.LongestTarget ? target : WriteWindow.LongestTarget;
     }
 

@@ -47,7 +47,7 @@ internal sealed partial class PumpLoop
         storage.ForgetRecoveredEntries();
         Memory = setup.LogBudget.Join(inbox.WakeAgain);
         stateMachine = new(storage.State, setup.Range);
-        proposals = new(setup.Time, setup.Load?.Timer);
+        proposals = new(setup.Time, setup.Load);
         readAhead = new(storage.State, setup.Time);
         reads = new(options.MaxHeldReads, options.RetryAfter, setup.Metrics);
         appliedWaits = new(storage.State, options.MaxHeldReads, setup.Time);
