@@ -36,6 +36,7 @@ internal sealed partial class GatewayClient : IAsyncDisposable
     private readonly LinkLoggers clientLoggers;
     private readonly SystemProbe probe;
     private readonly bool isClient;
+    private readonly bool dialsOnce;
     private readonly CpuPressure? cpu;
     private readonly LinkOptions options;
     private readonly TimeProvider time;
@@ -57,6 +58,7 @@ internal sealed partial class GatewayClient : IAsyncDisposable
     private LinkTrouble? lastMistake;
     private bool hasAnswered;
     private int untold;
+    private int hasDialed;
     private LinkTrouble? lastTrouble;
     private volatile GrainReferences? references;
     private volatile bool isUp;
@@ -90,13 +92,14 @@ internal sealed partial class GatewayClient : IAsyncDisposable
         clientLoggers = new(surroundings.Loggers);
         probe = new(surroundings.ClusterId, surroundings.System);
         isClient = surroundings.IsClient;
+        dialsOnce = surroundings.DialsOnce;
         cpu = surroundings.Cpu;
         startWatch = new(options.RenewAfter, time);
         silence = new(time);
         address = new(name, port, GatewayHost.RetryDelay, surroundings.Names, time);
         var secure = surroundings.Security?.OpenTo(datacenter) ?? (static next => next);
         buildHost = () => GatewayHost.Build(
-            datacenter, surroundings.ServiceId, new(address, () => !connections.IsEmpty, time), clientLoggers, Track,
+            datacenter, surroundings.ServiceId, new(address, () => !connections.IsEmpty, time) { MayDial = MayDial }, clientLoggers, Track,
             next => secure(Pace(next, surroundings.BulkOf)), RetryAsync, isForBulkCalls: surroundings.BulkOf is not null);
         Bulk = openBulk is null ? null : new(this, openBulk, time, metrics);
         host = buildHost();
@@ -187,6 +190,8 @@ internal sealed partial class GatewayClient : IAsyncDisposable
             await disposable.DisposeAsync().ConfigureAwait(false);
         }
     }
+
+    private bool MayDial() => !dialsOnce || Interlocked.Exchange(ref hasDialed, 1) == 0;
 
     private ConnectionDelegate Pace(ConnectionDelegate next, GatewayClient? light) =>
         connection => light is { AcceptsPacing: true } ? PacedConnection.OpenAsync(connection, next, time) : next(connection);
@@ -346,7 +351,11 @@ internal sealed partial class GatewayClient : IAsyncDisposable
         foreach (var (connection, open) in connections.ToArray())
         {
             open.IsReplaced = true;
-            metrics.Renewals.Add(1, LinkMetrics.TagsOf(this));
+            if (!dialsOnce)
+            {
+                metrics.Renewals.Add(1, LinkMetrics.TagsOf(this));
+            }
+
             connection.Abort(new ConnectionAbortedException($"{Gateway} does not answer"));
         }
     }

@@ -29,6 +29,9 @@ internal sealed record GatewaySurroundings(
     /// <summary>True for a further connection to a gateway. The gauges show only the first one.</summary>
     public bool IsLane { get; init; }
 
+    /// <summary>True if the client dials only once, so that every call goes to the peer that its owner has verified.</summary>
+    public bool DialsOnce { get; init; }
+
     /// <summary>For the connection of bulk calls: the ordinary connection to the same gateway. Otherwise null.</summary>
     public GatewayClient? BulkOf { get; init; }
 

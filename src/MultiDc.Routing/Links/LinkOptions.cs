@@ -23,6 +23,12 @@ public sealed class LinkOptions
         (int)Math.Clamp(Math.Min(Environment.ProcessorCount / 4, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / (512 << 20)), 1, 8);
 
     /// <summary>
+    /// True lets a silo learn the silos of other datacenters that are not listed as gateways, and send Raft messages directly to those that
+    /// it can reach. Set it only if silos may connect to the addresses that these silos advertise. Clients ignore it. Default: false.
+    /// </summary>
+    public bool DiscoverSilos { get; set; }
+
+    /// <summary>
     /// True lets a running client move to another system, such as a restored one, after its own has stopped answering. Set it only if the
     /// gateways can never lead to an unrelated system. Silos ignore it. Default: false.
     /// </summary>

@@ -106,6 +106,38 @@ internal sealed partial class RemoteClusterLink : IDatacenterLink, IAsyncDisposa
         }
     }
 
+    /// <summary>
+    /// Opens a single connection to an address that is not among <see cref="Gateways"/>. It is never replaced, and has no effect on the
+    /// state of this link. The caller must verify who answers before it sends anything confidential.
+    /// </summary>
+    /// <exception cref="ObjectDisposedException">The link has ended.</exception>
+    public GatewayClient OpenUnlisted(string gateway)
+    {
+        lock (opening)
+        {
+            ObjectDisposedException.ThrowIf(isDisposed, this);
+            var lane = new GatewayClient(
+                options, gateway, surroundings with { IsLane = true, DialsOnce = true },
+                trouble => LogLane(logger, gateway, trouble?.Text ?? "it answers"), static () => { });
+            lanes.Add(lane);
+            return lane;
+        }
+    }
+
+    /// <summary>Ends a connection of <see cref="OpenUnlisted"/>, unless it is ending with this link.</summary>
+    public Task CloseAsync(GatewayClient lane)
+    {
+        lock (opening)
+        {
+            if (isDisposed || !lanes.Remove(lane))
+            {
+                return Task.CompletedTask;
+            }
+        }
+
+        return lane.DisposeAsync().AsTask();
+    }
+
     public IEnumerable<DirectWay> FindDirectWays() => gateways.SelectMany(gateway => gateway.System is { } system
         ? gateway.Endpoints.Select(endpoint => new DirectWay(endpoint, system.ClusterId, options, surroundings.Security))
         : []);

@@ -20,6 +20,9 @@ internal sealed class TranslatedGateway(IGatewayListProvider gateway, Func<bool>
     private DateTimeOffset latest;
     private byte stepsBack;
 
+    /// <summary>Asked before each attempt to connect. If it returns false, the attempt fails without using the network.</summary>
+    public Func<bool> MayDial { get; init; } = static () => true;
+
     public TimeSpan MaxStaleness => gateway.MaxStaleness;
 
     public bool IsUpdatable => true;
@@ -70,6 +73,8 @@ internal sealed class TranslatedGateway(IGatewayListProvider gateway, Func<bool>
     private sealed class Dialer(TranslatedGateway gateway, IConnectionFactory network) : IConnectionFactory
     {
         public ValueTask<ConnectionContext> ConnectAsync(EndPoint endpoint, CancellationToken cancellationToken = default) =>
-            network.ConnectAsync(gateway.real ?? endpoint, cancellationToken);
+            gateway.MayDial()
+                ? network.ConnectAsync(gateway.real ?? endpoint, cancellationToken)
+                : ValueTask.FromException<ConnectionContext>(new ConnectionAbortedException("this client does not connect again"));
     }
 }

@@ -98,7 +98,12 @@ internal sealed class ConnectionSecurity : IDisposable
     /// <param name="datacenter">Whose silo it is. Null: it is in this process's own Orleans cluster.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <exception cref="TlsException">The silo's certificate is refused.</exception>
-    public async Task<Stream> EncryptAsync(Stream plain, DatacenterOptions? datacenter, CancellationToken cancellationToken)
+    public Task<Stream> EncryptAsync(Stream plain, DatacenterOptions? datacenter, CancellationToken cancellationToken) =>
+        EncryptAsync(plain, datacenter, tellsRefusal: true, cancellationToken);
+
+    /// <summary>The same, with the choice whether a silo is told that its certificate is refused, which it logs as a warning.</summary>
+    public async Task<Stream> EncryptAsync(
+        Stream plain, DatacenterOptions? datacenter, bool tellsRefusal, CancellationToken cancellationToken)
     {
         if (!Dials)
         {
@@ -115,9 +120,12 @@ internal sealed class ConnectionSecurity : IDisposable
 
         await using (encrypted.ConfigureAwait(false))
         {
-            // The silo logs the reason if it still listens. It may have refused this end too, and closed the connection.
-            var telling = encrypted.WriteAsync(RefusalNotice.Encode($"your certificate {problem.Text}"), cancellationToken).AsTask();
-            await telling.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (tellsRefusal)
+            {
+                // The silo logs the reason if it still listens. It may have refused this end too, and closed the connection.
+                var telling = encrypted.WriteAsync(RefusalNotice.Encode($"your certificate {problem.Text}"), cancellationToken).AsTask();
+                await telling.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
         }
 
         throw new TlsException($"its certificate {problem.Text}", isMistake: true);

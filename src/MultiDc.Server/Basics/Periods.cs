@@ -24,6 +24,9 @@ internal sealed record Periods
     /// <summary>Of jobs that only compare numbers in memory while nothing has changed.</summary>
     public TimeSpan LocalCheck { get; init; } = TimeSpan.FromSeconds(1);
 
+    /// <summary>Between two requests for the silos of another datacenter. Also the first pause after one of them has failed.</summary>
+    public TimeSpan Discovery { get; init; } = TimeSpan.FromSeconds(10);
+
     /// <summary>Between two calls of the ring grain.</summary>
     public TimeSpan RingCall { get; init; } = TimeSpan.FromSeconds(1);
 

@@ -33,6 +33,10 @@ internal sealed class ReplicaMetrics : IDisposable
             "Frames forwarded because this silo does not host their replica.");
         ForwardingCalls = meter.CreateCounter<long>(
             "multidc.transport.forwarding.calls", "{call}", "Calls that forwarded frames to another silo, singly or in a parcel.");
+        DiscoveredSilos = meter.CreateUpDownCounter<long>("multidc.transport.discovery.silos", "{silo}",
+            "Discovered silos to which this silo is connected directly, by datacenter.");
+        DiscoveryFailures = meter.CreateCounter<long>("multidc.transport.discovery.failures", "{failure}",
+            "Times a discovered silo was unreachable, failed verification or lost its connection, by datacenter.");
         ProbesSent = meter.CreateCounter<long>(
             "multidc.transport.probes", "{probe}", "Probes sent to other silos to confirm reads for many shards at once, by datacenter.");
         ProbeFallbacks = meter.CreateCounter<long>(
@@ -137,6 +141,10 @@ internal sealed class ReplicaMetrics : IDisposable
     public Counter<long> FramesForwarded { get; }
 
     public Counter<long> ForwardingCalls { get; }
+
+    public UpDownCounter<long> DiscoveredSilos { get; }
+
+    public Counter<long> DiscoveryFailures { get; }
 
     public Counter<long> ProbesSent { get; }
 

@@ -14,6 +14,9 @@ internal sealed record SiloPlace(SiloAddress Address, string Name, DatacenterId 
 
     /// <summary>How the silo protects the system. Null until its metadata has arrived.</summary>
     public SiloSecurity? Security { get; init; }
+
+    /// <summary>The port of the silo's gateway. Zero until its metadata has arrived, without a gateway, and up to release 0.5.0.</summary>
+    public int GatewayPort { get; init; }
 }
 
 /// <summary>Knows which silos of this cluster are in which datacenter.</summary>
@@ -51,6 +54,9 @@ internal sealed class SiloTopology(IClusterMembershipService membership, ISiloMe
 
     /// <summary>The metadata key of <see cref="SiloSecurity.Tls"/>.</summary>
     public const string TlsKey = "multidc.tls";
+
+    /// <summary>The metadata key of <see cref="SiloPlace.GatewayPort"/>.</summary>
+    public const string GatewayPortKey = "multidc.gateway_port";
 
     /// <summary>
     /// The protocol of this release. Since 1, silos send their credential with every request to a system shard. <see cref="ReleaseGate"/>
@@ -122,6 +128,7 @@ internal sealed class SiloTopology(IClusterMembershipService membership, ISiloMe
             Protocol = tags.IsEmpty ? null
                 : tags.TryGetValue(ProtocolKey, out var number) && int.TryParse(number, out var protocol) && protocol > 0 ? protocol
                 : 0,
+            GatewayPort = int.TryParse(tags.GetValueOrDefault(GatewayPortKey), out var port) ? port : 0,
 
             // Silos of release 0.1.0 do not say it, because they have neither.
             Security = tags.IsEmpty ? null : new(name, tags.GetValueOrDefault(AccessKey, Off), tags.GetValueOrDefault(TlsKey, Off)),

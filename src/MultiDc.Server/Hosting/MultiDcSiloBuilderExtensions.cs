@@ -1,3 +1,4 @@
+using System.Globalization;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using MultiDc.Client;
@@ -82,14 +83,19 @@ public static class MultiDcSiloBuilderExtensions
         OrleansCheck.Run(builder.Services);
         var settings = SiloSettings.Read(builder.Configuration, configure);
         var options = settings.Options;
-        builder.UseSiloMetadata(new Dictionary<string, string>
+        var metadata = new Dictionary<string, string>
         {
             [DatacenterId.SiloMetadataKey] = options.Datacenter,
             [SiloTopology.WeightKey] = options.Weight.ToString(),
-            [SiloTopology.ProtocolKey] = SiloTopology.Protocol.ToString(System.Globalization.CultureInfo.InvariantCulture),
+            [SiloTopology.ProtocolKey] = SiloTopology.Protocol.ToString(CultureInfo.InvariantCulture),
             [SiloTopology.AccessKey] = options.Access.Mode.ToString(),
             [SiloTopology.TlsKey] = options.Tls.IsOn ? $"{options.Tls.Mode}" : SiloTopology.Off,
-        });
+        };
+
+        // The application may set its ports after this call. Orleans copies the metadata later, in the next step of these options.
+        builder.Services.AddOptions<SiloMetadata>().Configure<IOptions<EndpointOptions>>((_, endpoints) =>
+            metadata[SiloTopology.GatewayPortKey] = endpoints.Value.GatewayPort.ToString(CultureInfo.InvariantCulture));
+        builder.UseSiloMetadata(metadata);
         builder.AddPlacementDirector<DatacenterPlacement, DatacenterPlacementDirector>();
         builder.AddPlacementDirector<NearbyPlacement, NearbyPlacementDirector>();
         builder.AddGrainDirectory(SiloLocalGrainDirectory.Name, static (_, _) => new SiloLocalGrainDirectory());

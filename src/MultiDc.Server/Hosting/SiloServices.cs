@@ -111,6 +111,19 @@ internal static class SiloServices
     {
         services.TryAddSingleton<IRaftTransport>(static provider => provider.Get<GrainRaftTransport>());
         services.TryAddSingleton<IProbeCalls>(static provider => provider.Get<GrainProbeCalls>());
+        if (options.Links.DiscoverSilos)
+        {
+            services.AddSingleton(static provider => new DiscoverySetup(
+                provider.Get<Periods>().Discovery, provider.Get<SiloAuthenticator>(), () => provider.Get<RingView>().Ring.Founding,
+                async (datacenter, silo, stopping) =>
+                {
+                    if (await provider.Get<ProbeDialer>().TestDiscoveredAsync(datacenter, silo, stopping) is { } failure)
+                    {
+                        throw new IOException(failure.Cause);
+                    }
+                }));
+        }
+
         services
             .AddSingleton<GrainProbeCalls>()
             .AddSingleton<LocalStamps>()

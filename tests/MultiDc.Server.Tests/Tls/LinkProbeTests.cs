@@ -1,5 +1,8 @@
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
@@ -119,6 +122,25 @@ public sealed class LinkProbeTests(LinkProbeTests.ProbedCluster shared) : IClass
         await ExpectAsync(
             LinkFault.Certificate, "it refuses this connection: your certificate was issued by 'CN=stranger'",
             () => TestAsync(Gateway, asksWho ? AddressOf(Called) : null, security: security));
+    }
+
+    [Fact]
+    public async Task A_discovered_address_with_the_certificate_of_another_datacenter_gets_neither_a_question_nor_a_complaint()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        var discovered = new SiloGateway(SiloAddress.New(IPAddress.Loopback, 11_111, 1), ((IPEndPoint)listener.LocalEndpoint).Port);
+        var testing = Caller.Services.GetRequiredService<ProbeDialer>()
+            .TestDiscoveredAsync(new() { Name = "far", Gateways = [Gateway] }, discovered, CancellationToken.None);
+
+        using var accepted = await listener.AcceptTcpClientAsync();
+        await using var encrypted = new SslStream(accepted.GetStream());
+        using var certificate = X509Certificate2.CreateFromPemFile(shared.Certificates.OfSilos("near"));
+        await encrypted.AuthenticateAsServerAsync(certificate, false, SslProtocols.Tls12, checkCertificateRevocation: false);
+
+        Assert.Equal(0, await encrypted.ReadAsync(new byte[1]));
+        Assert.Equal(LinkFault.Certificate, (await testing)?.Fault);
+        Assert.Contains("far.dc.multidc", (await testing)!.Cause);
     }
 
     private static SiloAddress AddressOf(TestSilo silo) => silo.Services.GetRequiredService<ILocalSiloDetails>().SiloAddress;

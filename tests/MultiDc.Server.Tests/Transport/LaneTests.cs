@@ -139,6 +139,49 @@ public sealed class LaneTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Frames_go_directly_to_a_discovered_silo_only_while_that_very_silo_answers_at_its_address()
+    {
+        await using var tap = new GatewayTap();
+        await StartAsync(listedInWest: 1, advertised: tap);
+        var credential = East.Get<SiloAuthenticator>().Own.Proof;
+        using var links = new MeterReadings(East.Get<LinkMetrics>().Meter);
+
+        // The address leads nowhere, to the wrong datacenter, and to the wrong silo of the right one.
+        foreach (var port in (int[])[0, East.GatewayPort, West[0].GatewayPort])
+        {
+            tap.LeadTo(port);
+            var before = East.DiscoveryFailures;
+            await UntilAsync($"port {port} is rejected, and frames are forwarded", async () =>
+            {
+                await WriteAsync();
+                Assert.False(tap.HasSeen(credential));
+                return East.DiscoveryFailures >= before + 2 && West[0].Forwarded > 0;
+            });
+            Assert.Equal((0, 0), (East.DiscoveredSilos, West[1].LanesUsed));
+        }
+
+        tap.LeadTo(West[1].GatewayPort);
+        await UntilAsync("no frame is forwarded, and all lanes are used", IsDirectAsync);
+        Assert.True(tap.HasSeen(credential));
+        Assert.Equal(1, East.DiscoveredSilos);
+        links.Observe();
+        await RequireBulkConnectionAsync(West[1]);
+
+        tap.LeadTo(0);
+        await UntilAsync("frames are forwarded after the connections were closed", IsForwardedAsync);
+        tap.LeadTo(West[1].GatewayPort);
+        await UntilAsync("no frame is forwarded after the silo has returned", IsDirectAsync);
+        tap.FallSilent();
+        await UntilAsync("frames are forwarded after the connections fell silent", IsForwardedAsync);
+        await writes.RequireAllAsync(East.Get<IMultiDcClient>());
+
+        Assert.NotEmpty(links.Of("multidc.link.up"));
+        Assert.DoesNotContain(links.All, reading => reading.Tags.Any(tag => tap.Address.Equals(tag.Value)));
+        Assert.All(log.Lines.Where(line => line.Contains(tap.Address)), static line => Assert.Contains(" Information: ", line));
+        await RequireSingleDialAsync();
+    }
+
+    [Fact]
     public void A_replica_that_no_silo_or_two_silos_list_has_no_route()
     {
         var routes = SiloReplicas.RoutesOf([new(1, ["kv/0@west", "kv/1@west"]), null, new(7, ["kv/1@west", "kv/2@west#9", "nonsense"])]);
@@ -149,6 +192,44 @@ public sealed class LaneTests : IAsyncLifetime
     {
         await WriteAsync();
         return silos.All(static silo => silo is { Forwarded: 0, LanesUsed: Lanes });
+    }
+
+    private async Task<bool> IsForwardedAsync()
+    {
+        await WriteAsync();
+        return West[0].Forwarded > 0 && West[1].LanesUsed == 0 && East.DiscoveredSilos == 0;
+    }
+
+    private Task RequireBulkConnectionAsync(CountedSilo silo) => UntilAsync($"bulk data has a connection to {silo.Name}", async () =>
+    {
+        await Task.WhenAll(Enumerable.Range(0, 16).Select(shard =>
+            West[0].Get<IGrainFactory>().GetGrain<IReplicaGrain>($"default/{shard}@west").TransferLeadershipAsync(new("east"))));
+        await Task.WhenAll(Enumerable.Range(0, 24).Select(async number => Assert.IsType<Applied>(await East.Get<IMultiDcClient>().PutAsync(
+            "default", Encoding.UTF8.GetBytes($"large/{number}"), new byte[512 * 1024], timeout: MultiDcTestCluster.Patience))));
+        return silo.Connections > Lanes;
+    });
+
+    // A second connection could lead to a peer that nobody has verified. An ordinary client shows that there was time to open one.
+    private async Task RequireSingleDialAsync()
+    {
+        await using var unlisted = new GatewayTap();
+        await using var listed = new GatewayTap();
+        unlisted.LeadTo(West[0].GatewayPort);
+        listed.LeadTo(West[0].GatewayPort);
+        var links = (DatacenterLinks)East.Get<IDatacenterLinks>();
+        await using var link = links.Connect(new() { Name = "west", Gateways = [listed.Address] });
+        var once = link.OpenUnlisted(unlisted.Address);
+        await UntilAsync("both clients are up", () => Task.FromResult(link.IsUp && once.IsUp));
+
+        unlisted.LeadTo(West[0].GatewayPort);
+        for (var round = 0; round < 2; round++)
+        {
+            var before = listed.Accepted;
+            listed.LeadTo(West[0].GatewayPort);
+            await UntilAsync("the ordinary client has reconnected", () => Task.FromResult(listed.Accepted > before && link.IsUp));
+        }
+
+        Assert.Equal((1, false), (unlisted.Accepted, once.IsUp));
     }
 
     // Enough keys to reach every shard.
@@ -170,13 +251,14 @@ public sealed class LaneTests : IAsyncLifetime
         }
     }
 
-    // East comes last, so that the replicas are founded when west has both silos.
-    private async Task StartAsync(int listedInWest, bool filters = false)
+    // East comes last, so that the replicas are founded when west has both silos. With a tap, silos discover each other, and west's
+    // second silo advertises the tap as its gateway.
+    private async Task StartAsync(int listedInWest, bool filters = false, GatewayTap? advertised = null)
     {
         var (siloPort, gatewayPort) = ports.AllocateConsecutivePortPairs(3);
         foreach (var (number, datacenter) in new[] { (0, "west"), (1, "west"), (2, "east") })
         {
-            var silo = new CountedSilo($"{datacenter}-{number}");
+            var silo = new CountedSilo($"{datacenter}-{number}") { GatewayPort = gatewayPort + number };
             var builder = Host.CreateEmptyApplicationBuilder(new() { ApplicationName = silo.Name });
             log.AddTo(builder.Logging, silo.Name);
             builder.UseOrleans(orleans =>
@@ -190,12 +272,13 @@ public sealed class LaneTests : IAsyncLifetime
                     options => options.ConfigureGatewayInboundConnection(pipe => pipe.Use(silo.Count)));
                 orleans.Services.AddSingleton<IReplicaStore>(_ => new MemoryReplicaStore(new(new(SystemName, Guid.NewGuid()))));
                 orleans.AddIncomingGrainCallFilter(silo.FilterAsync);
-                orleans.Services.AddSingleton(Periods.Short);
+                orleans.Services.AddSingleton(Periods.Short with { Discovery = TimeSpan.FromMilliseconds(10) });
                 orleans.UseMultiDc(options =>
                 {
                     (options.ClusterId, options.Datacenter, options.SiloKey) = (SystemName, datacenter, new('k', 32));
                     (options.RingRefreshPeriod, options.FoundingDelay) = (TimeSpan.FromMilliseconds(200), TimeSpan.Zero);
                     (options.Links.Lanes, options.ShowCallsToFilters) = (Lanes, filters);
+                    options.Links.DiscoverSilos |= advertised is not null;
                     options.Keyspaces.Add(new() { Name = "default", ShardCount = 16 });
                     options.Datacenters.Add(new() { Name = "east", Gateways = [$"127.0.0.1:{gatewayPort + 2}"] });
                     options.Datacenters.Add(new()
@@ -204,6 +287,14 @@ public sealed class LaneTests : IAsyncLifetime
                         Gateways = [.. Enumerable.Range(gatewayPort, listedInWest).Select(static port => $"127.0.0.1:{port}")],
                     });
                 });
+                if (advertised is not null && number == 1)
+                {
+                    orleans.Configure<EndpointOptions>(endpoints =>
+                    {
+                        endpoints.GatewayListeningEndpoint = new(IPAddress.Loopback, silo.GatewayPort);
+                        endpoints.GatewayPort = advertised.Port;
+                    });
+                }
             });
             silos.Add(silo);
             await silo.StartAsync(builder.Build());
@@ -216,12 +307,20 @@ public sealed class LaneTests : IAsyncLifetime
         private MeterReadings forwarded = null!;
         private MeterReadings forwardingCalls = null!;
         private MeterReadings received = null!;
+        private MeterReadings discovered = null!;
+        private MeterReadings discoveryFailures = null!;
         private int forwardedParcels;
         private int singleFrames;
         private int connections;
         private int refused;
 
         public string Name => name;
+
+        public int GatewayPort { get; init; }
+
+        public int DiscoveredSilos => (int)discovered.Sum;
+
+        public int DiscoveryFailures => (int)discoveryFailures.Sum;
 
         public long Forwarded => (long)forwarded.Sum;
 
@@ -253,6 +352,8 @@ public sealed class LaneTests : IAsyncLifetime
             var metrics = Get<ReplicaMetrics>();
             (forwarded, received) = (new(metrics.FramesForwarded), new(metrics.FramesReceived));
             forwardingCalls = new(metrics.ForwardingCalls);
+            discovered = new(metrics.DiscoveredSilos);
+            discoveryFailures = new(metrics.DiscoveryFailures);
             return host.StartAsync();
         }
 
@@ -300,13 +401,16 @@ public sealed class LaneTests : IAsyncLifetime
 
         public override string ToString() =>
             $"{name}: {Replicas.Count} replicas, {LanesUsed} lanes, {Forwarded} forwarded in {ForwardingCalls} calls, "
-            + $"got {ForwardedParcels} forwarded parcels and {SingleFrames} single frames";
+            + $"got {ForwardedParcels} forwarded parcels and {SingleFrames} single frames, "
+            + $"{DiscoveredSilos} discovered silos after {DiscoveryFailures} failures";
 
         public async ValueTask DisposeAsync()
         {
             forwarded.Dispose();
             forwardingCalls.Dispose();
             received.Dispose();
+            discovered.Dispose();
+            discoveryFailures.Dispose();
             await host.StopAsync();
             await ((IAsyncDisposable)host).DisposeAsync();
         }

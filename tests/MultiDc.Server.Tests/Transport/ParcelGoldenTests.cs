@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Net;
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Raft;
 using MultiDc.Server.Basics;
@@ -11,6 +12,10 @@ namespace MultiDc.Server.Tests.Transport;
 [Trait("Check", "true")]
 public sealed class ParcelGoldenTests : IDisposable
 {
+    // Since release 0.6.0, a list of replicas has the gateways of the datacenter.
+    private const string ReplicasHex =
+        "20E8001521200005410D6B762F30406140116B762F3140612339E0E021000321E82040097F000001019EAD011DE001045307E0E0E0";
+
     // As versions wrote it that noted frames and their bytes in the serializer's table of references.
     private const string ParcelHex = "20E82020000921E820E8400D6F72646572730101E021E84007646331E04121010000000200030000000000000000000107411901070000000108010309041141210400000005000600000000000000000001010101E020E820E8C00F011DE021E8C015E041210100000002000300000000000000000001074119010700000001080103090411412104000000050006000000000000000000019B0109E020E820E8400B63617274730105E021E8C015E04121010000000200030000000000000000000109410141210400000005000600000000000000000001010101E020E820E8C03F0105E021E8C015E04121010000000200030000000000000000000109411901070000000108010309041141210400000005000600000000000000000001010101E0E0E0E0";
 
@@ -111,9 +116,31 @@ public sealed class ParcelGoldenTests : IDisposable
     }
 
     [Fact]
-    public void A_list_of_replicas_is_written_as_ever() => Assert.Equal(
-        "20E8001521200005410D6B762F30406140116B762F3140612339E0E0E0",
-        Convert.ToHexString(services.GetRequiredService<Serializer<SiloReplicas>>().SerializeToArray(new(5, ["kv/0@a", "kv/1@a#9"]))));
+    public void A_list_of_replicas_of_release_0_5_0_is_read_without_gateways()
+    {
+        var read = services.GetRequiredService<Serializer<SiloReplicas>>()
+            .Deserialize(Convert.FromHexString("20E8001521200005410D6B762F30406140116B762F3140612339E0E0E0"))!;
+        Assert.Equal("5: kv/0@a kv/1@a#9", $"{read.Version}: {string.Join(' ', read.Addresses)}");
+        Assert.Null(read.Gateways);
+    }
+
+    [Fact]
+    public void A_list_of_replicas_is_written_as_ever()
+    {
+        var list = new SiloReplicas(5, ["kv/0@a", "kv/1@a#9"]) { Gateways = [new(SiloAddress.New(IPAddress.Loopback, 11_111, 7), 30_000)] };
+        Assert.Equal(ReplicasHex, Convert.ToHexString(services.GetRequiredService<Serializer<SiloReplicas>>().SerializeToArray(list)));
+    }
+
+    [Fact]
+    public void A_reader_without_the_field_of_the_gateways_skips_it()
+    {
+        var read = services.GetRequiredService<Serializer<EarlierReplicas>>().Deserialize(Convert.FromHexString(ReplicasHex))!;
+        Assert.Equal("5: kv/0@a kv/1@a#9", $"{read.Version}: {string.Join(' ', read.Addresses)}");
+    }
+
+    /// <summary><see cref="SiloReplicas"/> as release 0.5.0 declares it.</summary>
+    [GenerateSerializer, Immutable, Alias("MultiDc.Tests.EarlierReplicas")]
+    internal sealed record EarlierReplicas([property: Id(0)] long Version, [property: Id(1)] ImmutableArray<string> Addresses);
 
     private Serializer<RaftParcel> Serializer => services.GetRequiredService<Serializer<RaftParcel>>();
 

@@ -58,16 +58,20 @@ internal sealed class ProbeDialer(
 
         // If a name has many addresses, later probes try the others.
         var chosen = addresses.Shuffle().Take(MaxAddresses);
-        return ProbeFailure.OfAddresses(
-            await Task.WhenAll(chosen.Select(address => TestAsync(new(address, port), datacenter, openSilo, stopping))));
+        var tests = chosen.Select(address => TestAsync(new(address, port), datacenter, openSilo, tellsRefusal: true, stopping));
+        return ProbeFailure.OfAddresses(await Task.WhenAll(tests));
     }
 
     /// <summary>Tests the silo port of a member of this silo's own Orleans cluster.</summary>
     public Task<ProbeFailure?> TestMemberAsync(SiloAddress member, CancellationToken stopping) =>
-        TestAsync(member.Endpoint, null, null, stopping);
+        TestAsync(member.Endpoint, null, null, tellsRefusal: true, stopping);
+
+    /// <summary>Tests the address of a discovered silo. It may belong to another silo here, whose certificate is not at fault.</summary>
+    public Task<ProbeFailure?> TestDiscoveredAsync(DatacenterOptions datacenter, SiloGateway silo, CancellationToken stopping) =>
+        TestAsync(silo.Endpoint, datacenter, silo.Silo, tellsRefusal: false, stopping);
 
     private async Task<ProbeFailure?> TestAsync(
-        IPEndPoint endpoint, DatacenterOptions? datacenter, SiloAddress? openSilo, CancellationToken stopping)
+        IPEndPoint endpoint, DatacenterOptions? datacenter, SiloAddress? openSilo, bool tellsRefusal, CancellationToken stopping)
     {
         using var patience = new CancellationTokenSource(Patience, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, stopping);
@@ -76,7 +80,7 @@ internal sealed class ProbeDialer(
             using var socket = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
             await socket.ConnectAsync(endpoint, either.Token);
             await using var plain = new NetworkStream(socket);
-            await using var stream = await security.EncryptAsync(plain, datacenter, either.Token);
+            await using var stream = await security.EncryptAsync(plain, datacenter, tellsRefusal, either.Token);
             if (datacenter is not null && openSilo is not null)
             {
                 return await IdentifyAsync(stream, datacenter, openSilo.ToParsableString(), either.Token);

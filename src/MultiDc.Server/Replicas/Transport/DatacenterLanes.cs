@@ -9,11 +9,13 @@ namespace MultiDc.Server.Replicas.Transport;
 /// <summary>
 /// Chooses the outbox of each frame for one datacenter. Each listed gateway regularly tells which replicas its silo runs. A frame goes to
 /// the silo of its replica, on the lane of its shard. So a shard's frames stay in order while its route stays. Any other frame goes through
-/// the datacenter's gateway. Routes are only hints: a silo forwards what is not for it.
+/// the datacenter's gateway. Routes are only hints: a silo forwards what is not for it. <see cref="SiloDiscovery"/> adds routes to silos
+/// that are not listed.
 /// </summary>
 internal sealed partial class DatacenterLanes : IDisposable
 {
     private readonly LaneSender common;
+    private readonly SiloDiscovery? discovery;
 
     // By gateway, then by lane. Empty if the common outbox is all that there can be.
     private readonly LaneSender[][] silos = [];
@@ -32,6 +34,11 @@ internal sealed partial class DatacenterLanes : IDisposable
         common = new(
             link, link.Datacenter.Value, budget, surroundings, remote is not null && count == 1 ? () => OpenBulk(remote, 0) : null);
         Chunks = new(surroundings.Time);
+        if (remote is not null && surroundings.Discovery is { } setup)
+        {
+            discovery = new(remote, budget, surroundings, setup);
+        }
+
         if (remote is null || count == 1)
         {
             return;
@@ -70,6 +77,7 @@ internal sealed partial class DatacenterLanes : IDisposable
     public void Dispose()
     {
         stopping.Cancel();
+        discovery?.Dispose();
         foreach (var outbox in silos.SelectMany(static lanes => lanes).Append(common))
         {
             outbox.Dispose();
@@ -82,9 +90,11 @@ internal sealed partial class DatacenterLanes : IDisposable
     private ReplicaAddress AddressOf(ReplicaSender sender, ReplicaId to) =>
         new(sender.Address.Shard, Link.Datacenter, Math.Max(1, GroupMembers.OrdinalOf(to)));
 
-    private LaneSender? LaneOf(ReplicaAddress replica) => LanesOf(replica) is { } lanes
-        ? lanes[(uint)(replica.Shard.Keyspace.GetHashCode(StringComparison.Ordinal) + replica.Shard.Number) % lanes.Length]
-        : null;
+    private static LaneSender? LaneAmong(LaneSender[]? lanes, ReplicaAddress replica) =>
+        lanes?[(uint)(replica.Shard.Keyspace.GetHashCode(StringComparison.Ordinal) + replica.Shard.Number) % lanes.Length];
+
+    private LaneSender? LaneOf(ReplicaAddress replica) =>
+        LaneAmong(discovery?.LanesOf(replica), replica) is { Link.IsUp: true } direct ? direct : LaneAmong(LanesOf(replica), replica);
 
     private LaneSender[]? LanesOf(ReplicaAddress replica) =>
         silos.Length == 0 ? null : silos.Length == 1 ? silos[0] : routes.TryGetValue(replica, out var silo) ? silos[silo] : null;

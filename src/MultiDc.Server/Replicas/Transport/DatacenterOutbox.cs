@@ -18,6 +18,9 @@ internal sealed record OutboxSurroundings(
     /// <summary>Whether all silos can join <see cref="FramePieces"/>.</summary>
     public Func<bool> MayCutFrames { get; init; } = static () => false;
 
+    /// <summary>Null unless <see cref="LinkOptions.DiscoverSilos"/> is set.</summary>
+    public DiscoverySetup? Discovery { get; init; }
+
     /// <summary>Opens further connections, which takes too long for a pump's thread.</summary>
     public TaskScheduler OpeningScheduler { get; init; } = TaskScheduler.Default;
 }

@@ -11,9 +11,10 @@ namespace MultiDc.Server.Replicas.Transport;
 internal sealed class OutboxBudget(long maxBytes, int outboxes)
 {
     private long takenBytes;
+    private int outboxCount = outboxes;
 
     /// <summary>An outbox asks for a confirmation at the latest after so many bytes. Otherwise idle ones could keep all memory.</summary>
-    public long ConfirmAfterBytes => maxBytes / (4 * outboxes);
+    public long ConfirmAfterBytes => maxBytes / (4 * Volatile.Read(ref outboxCount));
 
     public static int BytesOf(ReplicaFrame frame) => OutboxOptions.FrameOverheadBytes + frame.Messages.Length;
 
@@ -25,11 +26,14 @@ internal sealed class OutboxBudget(long maxBytes, int outboxes)
     /// <summary>Takes memory for a bulk append, but leaves some for heartbeats and small appends.</summary>
     public bool TryTakeForBulk(long bytes, long ownBytes) => TryTake(bytes, ownBytes, maxBytes - (maxBytes / 8));
 
+    /// <summary>Shares the memory with further outboxes.</summary>
+    public void AddOutboxes(int count) => Interlocked.Add(ref outboxCount, count);
+
     public void Return(long bytes) => Interlocked.Add(ref takenBytes, -bytes);
 
     private bool TryTake(long bytes, long ownBytes, long limit)
     {
-        if (Interlocked.Add(ref takenBytes, bytes) + (outboxes > 1 ? ownBytes : 0) <= limit)
+        if (Interlocked.Add(ref takenBytes, bytes) + (Volatile.Read(ref outboxCount) > 1 ? ownBytes : 0) <= limit)
         {
             return true;
         }

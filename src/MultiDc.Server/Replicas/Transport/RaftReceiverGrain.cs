@@ -13,7 +13,8 @@ namespace MultiDc.Server.Replicas.Transport;
 /// never disposed of completely.) Each lane has a grain of its own, so that the lanes' frames are decoded in parallel.
 /// </summary>
 [PreferLocalPlacement, GrainDirectory(SiloLocalGrainDirectory.Name), Immovable, Reentrant]
-internal sealed class RaftReceiverGrain(LocalReplicas locals, FrameDelivery delivery, ReplicaMetrics metrics, HealthMonitor health)
+internal sealed class RaftReceiverGrain(
+    LocalReplicas locals, FrameDelivery delivery, ReplicaMetrics metrics, HealthMonitor health, ISiloTopology topology)
     : Grain, IRaftReceiverGrain
 {
     private DatacenterId datacenter;
@@ -35,8 +36,16 @@ internal sealed class RaftReceiverGrain(LocalReplicas locals, FrameDelivery deli
     {
         // Read the version first. If the list changes meanwhile, the caller then gets it again.
         var version = locals.Version;
-        return Task.FromResult<SiloReplicas?>(
-            version == knownVersion ? null : new(version, [.. locals.All.Select(static replica => replica.ToString())]));
+        if (version == knownVersion)
+        {
+            return Task.FromResult<SiloReplicas?>(null);
+        }
+
+        var withGateway = topology.SilosOf(datacenter).Where(static silo => silo.GatewayPort > 0);
+        return Task.FromResult<SiloReplicas?>(new(version, [.. locals.All.Select(static replica => replica.ToString())])
+        {
+            Gateways = [.. withGateway.Select(static silo => new SiloGateway(silo.Address, silo.GatewayPort))],
+        });
     }
 
     public Task ReceiveOneWayAsync(RaftParcel parcel, SiloCredential credential) => ReceiveAsync(parcel, credential);

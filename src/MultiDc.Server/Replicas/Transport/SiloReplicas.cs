@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using System.Collections.Immutable;
+using MultiDc.Server.Basics;
 
 namespace MultiDc.Server.Replicas.Transport;
 
@@ -9,6 +10,12 @@ namespace MultiDc.Server.Replicas.Transport;
 [GenerateSerializer, Immutable, Alias("MultiDc.SiloReplicas")]
 internal sealed record SiloReplicas([property: Id(0)] long Version, [property: Id(1)] ImmutableArray<string> Addresses)
 {
+    /// <summary>
+    /// The gateways of the silo's datacenter, which can change without a new version. Null up to release 0.5.0, and within a datacenter.
+    /// </summary>
+    [Id(2)]
+    public SiloGateway[]? Gateways { get; init; }
+
     /// <summary>Finds the position in the list of each replica's silo. It leaves out a replica that several silos run.</summary>
     /// <param name="silos">Null for a silo that has not told.</param>
     public static FrozenDictionary<ReplicaAddress, int> RoutesOf(IReadOnlyList<SiloReplicas?> silos)
