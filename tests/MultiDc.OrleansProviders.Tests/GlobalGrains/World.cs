@@ -6,6 +6,7 @@ using Microsoft.Extensions.Hosting;
 using MultiDc.Client.Locks;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
+using MultiDc.OrleansProviders.GlobalGrains.Relay;
 using MultiDc.OrleansProviders.Tests.SharedState;
 using MultiDc.OrleansProviders.Tests.Silos;
 using Orleans.Configuration;
@@ -48,6 +49,8 @@ public sealed class World : IAsyncLifetime
     public IInvokable? LastWait { get; private set; }
 
     internal ApplicationOrders Orders => new(Keyspace, "app");
+
+    internal SteppedNetwork Network { get; } = new();
 
     internal AppHost this[string silo] => silos[silo].Host;
 
@@ -115,7 +118,7 @@ public sealed class World : IAsyncLifetime
         {
             builder.Configuration.AddCommandLine(["MultiDc:Application=app"]);
             var store = Store.CreateClient(FaultsOf(name));
-            silo.Services.AddSingleton<IMultiDcClient>(new LevelRecorder(store, Reads)).AddSingleton(Notes)
+            silo.Services.AddSingleton<IMultiDcClient>(new LevelRecorder(Network.Delay(store), Reads)).AddSingleton(Notes)
                 .AddSingleton(_ => new MultiDcLocks(store, time, Random.Shared.NextDouble));
             KeepClasses(
                 silo, typeof(TallyGrain), typeof(BoxGrain<>), typeof(NearGrain), typeof(PurseGrain), typeof(LogDiaryGrain),
@@ -135,6 +138,7 @@ public sealed class World : IAsyncLifetime
                 options.Home = grain => HomeOf($"{grain.Key}".Split('/')[0], name);
             });
             _ = name == "asia" ? silo : silo.AddOutgoingGrainCallFilter(call => Note(call, "leaves"));
+            silo.Services.AddSingleton(provider => Network.Delay(provider.GetRequiredService<RelayLinks>()));
             configure?.Invoke(silo);
         }));
         silos[name] = (host, time);

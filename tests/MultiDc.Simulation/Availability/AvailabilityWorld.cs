@@ -8,10 +8,10 @@ internal sealed class AvailabilityWorld : PooledWorld, IDisposable
 {
     private readonly Route[][] routes;
 
-    public AvailabilityWorld(ulong seed, TextWriter? log)
+    public AvailabilityWorld(ulong seed, TextWriter? log, AvailabilityPlan? plan = null)
         : base(seed, log)
     {
-        Plan = AvailabilityPlan.Draw(seed);
+        Plan = plan ?? AvailabilityPlan.Draw(seed);
         Logger = new(Log);
         Ledger = new(this);
         var layout = Plan.Layout;
@@ -34,6 +34,9 @@ internal sealed class AvailabilityWorld : PooledWorld, IDisposable
     public Violations Violations { get; } = new();
 
     public WriteLedger Ledger { get; }
+
+    /// <summary>False if clients put values that do not come from the <see cref="Ledger"/>.</summary>
+    public bool TracksPuts { get; init; } = true;
 
     public Silo[] Silos { get; }
 

@@ -34,7 +34,7 @@ internal sealed class HostedReplica : IDisposable
         // Replicas never move here and nobody logs in, so the services for that are absent.
         activation = new(
             Address, static () => { }, silo.View, null!, null!, null!, null!, null!, silo.Machine, NullLogger<ReplicaActivation>.Instance);
-        Requests = new(Address, activation, silo.View, silo.Machine, silo.Requests, owners: null!);
+        Requests = new(Address, activation, silo.View, silo.Machine, silo.Requests, silo.Owners);
     }
 
     public Silo Silo { get; }
@@ -63,9 +63,10 @@ internal sealed class HostedReplica : IDisposable
     {
         var pump = new ReplicaPump(CreateSetup());
         pump.Start(Silo.Machine.Scheduler, Silo);
+        var calls = new TransactionCalls(Silo, group.Keyspace);
         activation.Run(new(Address, pump, members, Silo.Judge, peers: null!, Silo.Machine, world.Metrics, world.Logger)
         {
-            Transactions = new(new(group.Shard.Number, pump, Calls: null!, new(), Silo.Machine, world.Random.NextFraction, world.Metrics)),
+            Transactions = new(new(group.Shard.Number, pump, calls, new(), Silo.Machine, world.Random.NextFraction, world.Metrics)),
         });
         var stop = await pump.Completion;
         activation.EndRun();

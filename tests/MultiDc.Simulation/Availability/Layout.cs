@@ -38,6 +38,11 @@ internal sealed record Layout(ReplicaShape Shape, Placement Placement, int Silos
 
     public bool HasFollowerCommits { get; init; }
 
+    public bool HasTransactions { get; init; }
+
+    /// <summary>If set, any two datacenters have this round trip.</summary>
+    public TimeSpan? UniformRoundTrip { get; init; }
+
     public IEnumerable<string> Features => new[]
     {
         $"{Shape}", $"{Placement}", SilosPerDatacenter > 1 ? "SeveralSilos" : null, IsStretched ? "Stretched" : null,
@@ -59,7 +64,9 @@ internal sealed record Layout(ReplicaShape Shape, Placement Placement, int Silos
         };
     }
 
-    public TimeSpan RoundTrip(int from, int to) => TimeSpan.FromMilliseconds(Math.Max(0.4, Math.Abs(PositionOf(from) - PositionOf(to))));
+    public TimeSpan RoundTrip(int from, int to) => from != to && UniformRoundTrip is { } uniform
+        ? uniform
+        : TimeSpan.FromMilliseconds(Math.Max(0.4, Math.Abs(PositionOf(from) - PositionOf(to))));
 
     public KeyspaceDescriptor Keyspace(string name, int shards) =>
         new(name, shards, Datacenters, Shape == ReplicaShape.TwoAndWitness ? [Datacenters[2]] : [])
@@ -67,6 +74,7 @@ internal sealed record Layout(ReplicaShape Shape, Placement Placement, int Silos
             Replicas = Shape == ReplicaShape.FiveInThreeDatacenters ? [2, 2, 1] : [],
             PreferredLeaders = Placement == Placement.Preferred ? [Datacenters[0]] : [],
             HasFollowerCommits = HasFollowerCommits,
+            HasTransactions = HasTransactions,
             LeaderPolicy = Placement switch
             {
                 Placement.Spread => LeaderPolicy.Spread,

@@ -35,6 +35,9 @@ internal sealed class ReplicaProxy(AvailabilityWorld world, Machine caller, Mode
     public Task<ReadManyReply> ReadManyAsync(ReadManyRequest request) =>
         CallAsync(request, () => replica.Requests.ReadManyAsync(request), new([.. request.Reads.Select(static _ => ReadAway)]));
 
+    public Task<ScanReply> ScanAsync(ScanRequest request) =>
+        CallAsync(request, () => replica.Requests.ScanAsync(request), new([], false, ReadAway));
+
     public Task<ReplicaStatus> GetStatusAsync() =>
         CallAsync("status", () => Task.FromResult(replica.GetStatus()), new("", "", "unreachable", Away, "", 0, null, 0, 0, 0, 0));
 
@@ -43,8 +46,6 @@ internal sealed class ReplicaProxy(AvailabilityWorld world, Machine caller, Mode
     public Task<ReadResult> ReadAtLeastAsync(ReadAtLeastRequest request) => throw new NotSupportedException();
 
     public Task<ReadResult> ReadByFollowerAsync(Grains.ReadRequest request) => throw new NotSupportedException();
-
-    public Task<ScanReply> ScanAsync(ScanRequest request) => throw new NotSupportedException();
 
     public Task<LeaseReply> ReadLeaseAsync(LeaseReadRequest request) => throw new NotSupportedException();
 

@@ -1,5 +1,8 @@
+using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using MultiDc.Grains;
+using MultiDc.Routing.Shards;
+using MultiDc.Server.Access;
 using MultiDc.Server.Basics;
 using MultiDc.Server.Hosting;
 using MultiDc.Server.Pump;
@@ -32,6 +35,10 @@ internal sealed class Silo : ITickSource, IDisposable
         Probes = new(Transport, Machine.Scheduler, Machine, world.Metrics, world.Logger);
         Load = new(static () => StoreLoad.None, Machine) { Run = static measure => measure() };
         Health = new(new(Datacenter, Machine.ToString(), world.NextNumber(), Settings));
+
+        // Permissions are off, so nothing but their mode is read.
+        var access = new AccessKeeper(Options.Create(Settings), null!, null!, Machine, NullLogger<AccessKeeper>.Instance);
+        Owners = new(new(access, null!, null!, null!, null!, null!, null!), null!);
     }
 
     /// <summary>Its index within its datacenter.</summary>
@@ -60,6 +67,11 @@ internal sealed class Silo : ITickSource, IDisposable
     public HealthMonitor Health { get; }
 
     public ModelLinks Links { get; private set; } = null!;
+
+    /// <summary>Sends the steps of transactions to other shards.</summary>
+    public ShardRouter Router => field ??= new(Links, new(), Machine, world.Random.NextFraction, NullLogger<ShardRouter>.Instance);
+
+    public LeaseOwners Owners { get; }
 
     public LocalStamps Stamps { get; } = new();
 

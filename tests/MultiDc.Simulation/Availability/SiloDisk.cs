@@ -28,8 +28,13 @@ internal sealed class SiloDisk : IDiskWitness
     public void Writing(SimulatedStorage opening, ReplicaWrite write, LogImage before) =>
         unflushedBytes += write.Entries.Sum(static entry => (long)entry.Payload.Length);
 
-    public void Applied(SimulatedStorage opening, StateTable state) =>
-        world.Ledger.NoteApplied(world.Replicas[opening.Replica.Value].Address.Shard, opening.Image.Accepted, state.Applied);
+    public void Applied(SimulatedStorage opening, StateTable state)
+    {
+        if (world.TracksPuts)
+        {
+            world.Ledger.NoteApplied(world.Replicas[opening.Replica.Value].Address.Shard, opening.Image.Accepted, state.Applied);
+        }
+    }
 
     public void Installed(SimulatedStorage opening, SnapshotMetadata snapshot, StateTable state) =>
         world.Note("SnapshotInstalled", opening.Replica);

@@ -45,6 +45,10 @@ internal sealed class GrainTrips(TextWriter output)
         await MeasureAsync("First call that writes", near, GrainWorld.Grains[2], GrainMethod.Write);
         await MeasureAsync("First call with a remote home", near, GrainWorld.Grains[1], GrainMethod.Read);
         await MeasureAsync("Second call with a remote home", near, GrainWorld.Grains[1], GrainMethod.Read);
+        await MeasureAsync("First cached read of a remote grain", near, GrainWorld.Grains[1], GrainMethod.CachedRead);
+        await MeasureAsync("Repeated read of a remote grain", near, GrainWorld.Grains[1], GrainMethod.CachedRead);
+        await Task.Delay(TimeSpan.FromSeconds(5), world.Clock);
+        await MeasureAsync("Repeated read after the first permit has ended", near, GrainWorld.Grains[1], GrainMethod.CachedRead);
     }
 
     private async Task MeasureAsync(string operation, ModelSilo caller, GrainId grain, GrainMethod method)

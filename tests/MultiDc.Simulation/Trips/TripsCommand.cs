@@ -1,6 +1,5 @@
 using System.CommandLine;
 using MultiDc.Simulation.Backups;
-using MultiDc.Simulation.GlobalGrains;
 
 namespace MultiDc.Simulation.Trips;
 
@@ -10,12 +9,13 @@ internal static class TripsCommand
     /// <summary>One way. The delays within a cluster and within a grain add up to less than this, so rounding removes them.</summary>
     public static readonly TimeSpan Latency = TimeSpan.FromMilliseconds(250);
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(30);
 
     public static Command Create() => new("trips", "Counts the round trips of an application's operations.")
     {
         Create("grains", static output => new GrainTrips(output).Start()),
         Create("streams", static output => new StreamTrips(output).Start()),
+        Create("store", StoreTrips.Start),
     };
 
     public static void Print(TextWriter output, string operation, TimeSpan took) =>
@@ -30,7 +30,7 @@ internal static class TripsCommand
 
     private static int Run(Func<TextWriter, Measurement> start, TextWriter output)
     {
-        ModelWorld? world = null;
+        PooledWorld? world = null;
         OneThreadPool.Run(() =>
         {
             var measurement = start(output);
@@ -48,4 +48,4 @@ internal static class TripsCommand
     }
 }
 
-internal sealed record Measurement(ModelWorld World, Task Work);
+internal sealed record Measurement(PooledWorld World, Task Work);
