@@ -7,6 +7,8 @@ public static class OperationLimits
 {
     internal const string PrefixProblem = "a count of keys, or the deletion of a prefix, needs a keyspace with a single Raft shard";
 
+    internal const string MaintainsProblem = "a batch that maintains an index can neither span shards nor grant a lease";
+
     /// <summary>
     /// Describes what is wrong with an operation, in a sentence for people. Null if it is well formed. Otherwise it is rejected as
     /// <see cref="RejectionReason.InvalidArgument"/>.
@@ -17,7 +19,9 @@ public static class OperationLimits
         return operation.Guard?.DescribeProblem() ?? operation switch
         {
             BatchOperation { SpansShards: true, UsesPrefixes: true } => PrefixProblem,
-            BatchOperation batch => ProblemOfBatch(batch),
+            BatchOperation batch => ProblemOfBatch(batch) ?? ProblemOfIndexes(batch),
+            TrackOperation track when !Enum.IsDefined(track.Step) => "the step of an index tracker is not valid",
+            TrackOperation track => KeyLimits.DescribeKeyProblem(track.Key.Span) ?? TrackedIndex.DescribeProblem(track.Index),
             GetOperation => "a get operation is allowed only in a batch; use GetAsync",
             FenceOperation => "a fence operation is allowed only in a batch",
             DeletePrefixOperation => "the deletion of a prefix is allowed only in a batch",
@@ -75,6 +79,26 @@ public static class OperationLimits
         }
 
         return problem;
+    }
+
+    private static string? ProblemOfIndexes(BatchOperation batch)
+    {
+        if (batch.Maintains is not { } indexes)
+        {
+            return null;
+        }
+
+        if (indexes.Count is 0 or > TrackedIndex.MaxOfBatch)
+        {
+            return $"a batch can maintain 1 to {TrackedIndex.MaxOfBatch} indexes";
+        }
+
+        if (batch.SpansShards || NewLease.FindGrant(batch) is not null)
+        {
+            return MaintainsProblem;
+        }
+
+        return indexes.Select(TrackedIndex.DescribeProblem).FirstOrDefault(static problem => problem is not null);
     }
 
     private static string? ProblemOfStep(WriteOperation step) => step switch

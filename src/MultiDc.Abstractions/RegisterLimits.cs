@@ -31,6 +31,7 @@ public static class RegisterLimits
     private static string? LackOf(WriteOperation operation) => operation switch
     {
         { Guard: not null } or FenceOperation or ForgetGuardOperation => "guards or locks",
+        TrackOperation or BatchOperation { Maintains: not null } => "indexes",
         PutOperation { Lease.IsNone: false } or GrantLeaseOperation or KeepAliveOperation or RevokeLeaseOperation =>
             "leases, locks or times to live",
         PutOperation { Value.Length: > MaxValueBytes and var bytes } => LargeValues(bytes),

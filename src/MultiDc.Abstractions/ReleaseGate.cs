@@ -90,6 +90,9 @@ internal readonly record struct ReleaseGate(int FirstProtocol)
     /// <summary>Earlier silos cannot apply a batch that grants a lease.</summary>
     public static ReleaseGate LeasesInBatches => new(6);
 
+    /// <summary>Earlier silos can apply neither the steps of an index tracker, nor a batch that maintains an index.</summary>
+    public static ReleaseGate Trackers => new(6);
+
     /// <summary>Whether one silo has the feature. Null if its protocol is not known.</summary>
     public bool? Admits(int? protocol) => protocol is { } known ? known >= FirstProtocol : null;
 

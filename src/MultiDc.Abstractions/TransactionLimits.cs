@@ -35,6 +35,11 @@ public static class TransactionLimits
     /// </summary>
     internal static string? DescribeProblem(KeyspaceDescriptor keyspace, BatchOperation batch)
     {
+        if (batch.Maintains is not null)
+        {
+            return OperationLimits.MaintainsProblem;
+        }
+
         var decider = keyspace.ShardOf(batch.Key.Span);
         if (!keyspace.HasTransactions)
         {

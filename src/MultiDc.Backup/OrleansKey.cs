@@ -17,7 +17,7 @@ internal enum OrleansKeyKind
     /// <summary>Says that a state or reminder was copied from another provider. It comes back with its grain's state.</summary>
     CopyMark,
 
-    /// <summary>It belongs to a running process, such as a claim, and never comes back.</summary>
+    /// <summary>A running process maintains it, such as a claim or an index entry, so it never comes back.</summary>
     Owned,
 
     /// <summary>A consumer's progress. It never comes back, and is named if the consumer's state does.</summary>
@@ -43,14 +43,16 @@ internal readonly record struct OrleansKey(OrleansKeyKind Kind, string Applicati
     /// <summary>The value's header distinguishes the providers' keys from application keys with similar names.</summary>
     public static OrleansKey Of(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
-        if (value is not [>= (byte)'1' and <= (byte)'9', (byte)':', ..])
+        // Shards write the marks of indexes, without a value.
+        var isMark = value.IsEmpty && Encoding.UTF8.GetString(key).Split('/') is [_, "index", _, "m", ['{', ..], ..];
+        if (!isMark && value is not [>= (byte)'1' and <= (byte)'9', (byte)':', ..])
         {
             return new(OrleansKeyKind.Ordinary, "", "");
         }
 
         var text = Encoding.UTF8.GetString(key);
         var parts = text.Split('/');
-        return new(KindOf(parts, value.StartsWith("1:"u8), value.StartsWith("1:{"u8)), parts[0], GrainOf(text));
+        return new(KindOf(parts, isMark || value.StartsWith("1:"u8), value.StartsWith("1:{"u8)), parts[0], GrainOf(text));
     }
 
     public static bool IsMembershipTable(in BackupEntry entry) =>
@@ -63,6 +65,8 @@ internal readonly record struct OrleansKey(OrleansKeyKind Kind, string Applicati
     {
         [_, "owners" or "ticks" or "uploads" or "clusters", ['{', ..], ..] when isVersion1 => OrleansKeyKind.Owned,
         [_, "global", ['{', ..], "status", _] or [_, "searched"] when isVersion1 => OrleansKeyKind.Owned,
+        [_, "index", _, "e" or "m" or "b", .., [.., '}']] when isVersion1 => OrleansKeyKind.Owned,
+        [_, "index", "workers" or "audits", _] when isJson => OrleansKeyKind.Owned,
         [_, "directory", _, _, ..] when isJson => OrleansKeyKind.Owned,
         [_, "state", .., [.., '}'], _, "holder"] or [_, "state", .., [.., '}'], _, _, "open"] when isVersion1 => OrleansKeyKind.Owned,
         [_, "state", ['{', ..], _, ..] => OrleansKeyKind.State,

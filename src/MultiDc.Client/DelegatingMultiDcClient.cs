@@ -29,6 +29,9 @@ public abstract class DelegatingMultiDcClient : IMultiDcClient, IBindableClient
     /// <inheritdoc/>
     public virtual IDatacenterLinks? Links => Inner.Links;
 
+    /// <inheritdoc/>
+    public virtual TimeSpan DefaultTimeout => Inner.DefaultTimeout;
+
     KeyspaceDescriptor? IBindableClient.BoundKeyspace => (Inner as IBindableClient)?.BoundKeyspace;
 
     bool IBindableClient.GrantsLeasesInBatches => Inner is IBindableClient { GrantsLeasesInBatches: true };
@@ -105,6 +108,11 @@ public abstract class DelegatingMultiDcClient : IMultiDcClient, IBindableClient
         string keyspace, KeyInterval keys, string written, Revision revision, TimeSpan? timeout = null,
         CancellationToken cancellationToken = default) =>
         Inner.ScanSinceAsync(keyspace, keys, written, revision, timeout, cancellationToken);
+
+    /// <inheritdoc/>
+    public virtual Task<ShardPage> ScanShardAsync(
+        ShardPageRequest request, TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
+        Inner.ScanShardAsync(request, timeout, cancellationToken);
 
     /// <inheritdoc/>
     public virtual Task<long> CountAsync(

@@ -189,6 +189,17 @@ public interface IMultiDcClient
         CancellationToken cancellationToken = default) =>
         ScanRangeAsync(keyspace, keys, false, timeout, cancellationToken);
 
+    /// <summary>Reads one page from one shard, together with its index trackers. Grain indexes are built on this.</summary>
+    /// <param name="request">Which page.</param>
+    /// <param name="timeout">The time limit.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    [System.ComponentModel.EditorBrowsable(System.ComponentModel.EditorBrowsableState.Never)]
+    Task<ShardPage> ScanShardAsync(ShardPageRequest request, TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
+        Task.FromResult(ShardPage.Of(new(RejectionReason.InvalidArgument, $"{GetType().Name} cannot scan single shards")));
+
+    /// <summary>The time limit of calls that specify none. See <see cref="MultiDcClientOptions.DefaultTimeout"/>.</summary>
+    TimeSpan DefaultTimeout => new MultiDcClientOptions().DefaultTimeout;
+
     /// <summary>
     /// Counts keys. Values are not transferred, except by silos of release 0.1.0. Each page of each shard is a linearizable read, but the
     /// count is not a snapshot, see <see cref="ScanAsync"/>.

@@ -215,6 +215,11 @@ internal sealed partial class MultiDcClient(
             return Task.FromResult<WriteResult>(new Rejected(RejectionReason.InvalidArgument, overLimit));
         }
 
+        if (RefusalOfTracker(operation) is { } unsupported)
+        {
+            return Task.FromResult<WriteResult>(unsupported);
+        }
+
         if (descriptor.HasRegisters)
         {
             return Registers.WriteAsync(descriptor, operation, deadline, cancellationToken);

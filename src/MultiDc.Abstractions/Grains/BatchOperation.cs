@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 
 namespace MultiDc.Grains;
 
@@ -29,6 +30,10 @@ public sealed record BatchOperation(
     ReadOnlyMemory<byte> Key, [property: Id(0)] ImmutableArray<Compare> If, [property: Id(1)] ImmutableArray<WriteOperation> Then, [property: Id(2)] ImmutableArray<WriteOperation> Else)
     : WriteOperation(Key)
 {
+    // An array, because silos of earlier releases must be able to skip the field without knowing the name of its type.
+    [Id(4)]
+    private readonly TrackedIndex[]? maintains;
+
     /// <summary>The maximum number of comparisons.</summary>
     public const int MaxCompares = 128;
 
@@ -63,6 +68,13 @@ public sealed record BatchOperation(
     /// </summary>
     [field: NonSerialized]
     internal GrantLeaseOperation? Grant { get; init; }
+
+    /// <summary>
+    /// The indexes whose entries this batch keeps correct, so that it neither leaves marks nor resets them. Null if none. It requires write
+    /// permission on their prefixes, and all keys must be in one shard. Silos up to release 0.5.0 ignore it.
+    /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public IReadOnlyList<TrackedIndex>? Maintains { get => maintains; init => maintains = value is null or [] ? null : [.. value]; }
 
     /// <summary>All keys of both branches and of the comparisons.</summary>
     public IEnumerable<ReadOnlyMemory<byte>> Keys => If.Select(static c => c.Key).Concat(Then.Concat(Else).Select(static o => o.Key));

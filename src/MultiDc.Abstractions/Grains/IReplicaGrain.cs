@@ -340,6 +340,10 @@ public sealed record ScanRequest : ITicketedRequest
     [Id(14)]
     internal bool AllowsFollower { get; init; }
 
+    /// <summary>True to ask for <see cref="ScanReply.Trackers"/>.</summary>
+    [Id(17)]
+    internal bool ReportsTrackers { get; init; }
+
     /// <summary>Returns the arguments of the constructor.</summary>
     public void Deconstruct(out ReadOnlyMemory<byte> Prefix, out ReadOnlyMemory<byte>? After, out int MaxEntries, out TimeSpan Timeout)
     {
@@ -376,6 +380,10 @@ public sealed record ScanReply(
     /// <summary>The answer to <see cref="ScanRequest.Split"/>.</summary>
     [Id(7)]
     internal SplitMessage? Split { get; init; }
+
+    /// <summary>The trackers whose index prefixes overlap the scan's, at the page's revision. Null from silos up to release 0.5.0.</summary>
+    [Id(10)]
+    internal IndexTracker[]? Trackers { get; init; }
 }
 
 /// <summary>The status of a replica.</summary>

@@ -394,6 +394,7 @@ public sealed partial record KeyspaceDescriptor(
     {
         _ when HasRegisters && RegisterLimits.DescribeProblem(Name, operation) is { } lack => lack,
         { UsesPrefixes: true } when HasRegisters || ShardCount != 1 => OperationLimits.PrefixProblem,
+        Grains.TrackOperation when Partitioning != Partitioning.Hash => "an index needs a keyspace whose keys are distributed by hash",
         _ when MaxValueBytes is null => null,
         Grains.PutOperation put => DescribeValueProblem(put.Value.Length),
         Grains.CompareAndSetOperation set => DescribeValueProblem(set.Value.Length),

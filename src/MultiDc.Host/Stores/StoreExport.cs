@@ -158,7 +158,8 @@ internal sealed class StoreExport(StoreInspection store, bool withLog, bool with
             {
                 StoredEntry => "key", StoredSession => "session", StoredGuard => "guard", StoredLease => "lease",
                 StoredBoundKey => "boundKey", StoredClock => "clock", StoredTransactionMark => "transactionMark",
-                StoredIntent => "intent", StoredDecision => "decision", StoredSplit split => $"split{split.Text}", _ => "row",
+                StoredIntent => "intent", StoredDecision => "decision", StoredSplit split => $"split{split.Text}",
+                StoredTrackers => "trackers", _ => "row",
             });
             json.WriteString("replica", replica.Value);
             switch (content)
@@ -213,6 +214,9 @@ internal sealed class StoreExport(StoreInspection store, bool withLog, bool with
                 case StoredDecision { Decision: var decision }:
                     json.WriteString("attempt", decision.Attempt.ToString());
                     StoredOperationJson.WriteShards(json, decision.Participants);
+                    break;
+                case StoredTrackers stored:
+                    StoredOperationJson.WriteTrackers(json, stored.Trackers);
                     break;
                 case StoredTransactionMark:
                     break;

@@ -24,6 +24,7 @@ internal static class StoredOperationJson
         KeepAliveOperation => "keepAlive",
         RevokeLeaseOperation => "revokeLease",
         FenceOperation => "fence",
+        TrackOperation => "track",
         PrepareOperation => "prepare",
         DecideOperation => "decide",
         FinishOperation => "finish",
@@ -107,8 +108,37 @@ internal static class StoredOperationJson
                     WriteBody(json, granted);
                 }
 
+                if (batch.Maintains is { } indexes)
+                {
+                    json.WriteStartArray("maintains");
+                    foreach (var index in indexes)
+                    {
+                        json.WriteStringValue(index.IndexPrefix);
+                    }
+
+                    json.WriteEndArray();
+                }
+
+                break;
+            case TrackOperation track:
+                json.WriteString("step", JsonNamingPolicy.CamelCase.ConvertName(track.Step.ToString()));
+                WriteIndex(json, track.Index, track.Generation);
                 break;
         }
+    }
+
+    public static void WriteTrackers(Utf8JsonWriter json, IEnumerable<IndexTracker> trackers)
+    {
+        json.WriteStartArray("trackers");
+        foreach (var tracker in trackers)
+        {
+            json.WriteStartObject();
+            WriteIndex(json, tracker.Index, tracker.Generation);
+            json.WriteBoolean("complete", tracker.IsComplete);
+            json.WriteEndObject();
+        }
+
+        json.WriteEndArray();
     }
 
     public static void WriteLeases(Utf8JsonWriter json, IEnumerable<LeaseId> leases)
@@ -131,6 +161,14 @@ internal static class StoredOperationJson
         }
 
         json.WriteEndArray();
+    }
+
+    private static void WriteIndex(Utf8JsonWriter json, TrackedIndex index, Revision generation)
+    {
+        json.WriteString("indexPrefix", index.IndexPrefix);
+        json.WriteString("statePrefix", index.StatePrefix);
+        json.WriteString("stateSuffix", index.StateSuffix);
+        json.WriteNumber("generation", generation.Value);
     }
 
     private static void WriteCompares(Utf8JsonWriter json, BatchOperation batch)

@@ -5,6 +5,8 @@ using MultiDc.Grains;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GrainStorage.Serialization;
 using MultiDc.OrleansProviders.OrleansInternals;
+using MultiDc.OrleansProviders.Queries;
+using MultiDc.OrleansProviders.Queries.Runtime;
 using MultiDc.OrleansProviders.Shared;
 using Orleans.Serialization.Serializers;
 using Orleans.Storage;
@@ -45,9 +47,13 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
 
     public StateOutboxes Outboxes => outboxes;
 
-    private bool IsCopying => !string.IsNullOrEmpty(options.CopyFrom);
+    public MultiDcStorageOptions Options => options;
+
+    public bool IsCopying => !string.IsNullOrEmpty(options.CopyFrom);
 
     private IGrainStorageSerializer Serializer => field ??= StateSerializer.For(services, options);
+
+    private GrainIndexes Indexes => field ??= services.GetService<GrainIndexes>() ?? new(services, []);
 
     private StateCopier Copier => field ??= new(services, options.CopyFrom!, this, options);
 
@@ -78,6 +84,7 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
             var former = grainState.ETag;
             Fill(grainState, etag, stored?.Content ?? default);
             outboxes.Of<T>(ActivationOf(grainId))?.OnRead(key);
+            IndexWriterOf(stateName, grainId)?.OnRead(etag, grainState.RecordExists ? grainState.State : null);
             if (journal?.MayGoOn(etag, grainState.State!, options.MergeJournals) == false)
             {
                 throw Conflict(key, former);
@@ -98,7 +105,7 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
         {
             var change = new StateChange(key, etag, Serialize(stateName, grainId, grainState.State)) { If = FenceOf(grainId) };
             var written = journal is not null ? await SettleAsync(change, journal, cancellationToken)
-                : load is null ? await ChangeWithOutboxAsync<T>(grainId, change, grainState.ETag, cancellationToken)
+                : load is null ? await ChangePlainAsync<T>(stateName, grainId, change, grainState.ETag, cancellationToken)
                 : await load.WriteAsync(() => ChangeAsync(change with { Then = [holds.Renew(key)] }, grainState.ETag, cancellationToken));
             grainState.ETag = written.Text;
             grainState.RecordExists = true;
@@ -138,7 +145,7 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
             If = FenceOf(grainId),
             Then = IsCopying ? [Mark(connection.Keys.CopyMark(grainId, stateName))] : [],
         };
-        Fill(grainState, await ChangeWithOutboxAsync<T>(grainId, change, grainState.ETag, cancellationToken), default);
+        Fill(grainState, await ChangePlainAsync<T>(stateName, grainId, change, grainState.ETag, cancellationToken), default);
     }
 
     /// <summary>Stores a copied state, unless its key has changed or it has a mark. The mark keeps a cleared state away.</summary>
@@ -156,6 +163,9 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
         var stored = await store.ReadAsync(key, cancellationToken);
         return IsBlank<T>(stored) ? stored?.ETag ?? default(StateETag) : null;
     }
+
+    /// <summary>The state that a grain would get from this content.</summary>
+    public T Deserialize<T>(ReadOnlyMemory<byte> content) => Serializer.Deserialize<T>(content) ?? New<T>();
 
     public static WriteOperation Mark(string key) => Do.PutBytes(key, StoredValue.Of([]));
 
@@ -192,6 +202,16 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
             throw;
         }
     }
+
+    // Neither a journal nor a transactional state.
+    private Task<StateETag> ChangePlainAsync<T>(
+        string stateName, GrainId grain, StateChange change, string? etag, CancellationToken cancellation) =>
+        IndexWriterOf(stateName, grain) is { } indexes
+            ? indexes.WriteAsync(change, withEntries => ChangeWithOutboxAsync<T>(grain, withEntries, etag, cancellation))
+            : ChangeWithOutboxAsync<T>(grain, change, etag, cancellation);
+
+    private IndexWriter? IndexWriterOf(string stateName, GrainId grain) =>
+        Indexes.Find(this, grain.Type, stateName)?.WriterOf(grain, ActivationOf(grain));
 
     private Task<StateETag> ChangeWithOutboxAsync<T>(GrainId grain, StateChange change, string? etag, CancellationToken cancellation) =>
         outboxes.Of<T>(ActivationOf(grain)) is { } outbox
@@ -294,7 +314,7 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
     private void Fill<T>(IGrainState<T> grainState, StateETag etag, ReadOnlyMemory<byte> content)
     {
         var exists = etag != default;
-        grainState.State = (exists ? Serializer.Deserialize<T>(content) : New<T>()) ?? New<T>();
+        grainState.State = exists ? Deserialize<T>(content) : New<T>();
         grainState.ETag = etag.Text;
         grainState.RecordExists = exists;
     }

@@ -15,6 +15,17 @@ internal sealed record StateChange(string Key, StateETag ETag, ReadOnlyMemory<by
     public Compare[] If { get; init; } = [];
 
     public WriteOperation[] Then { get; init; } = [];
+
+    /// <summary>The indexes whose entries are among the steps. Null if the state has none.</summary>
+    public TrackedIndex[]? Maintains { get; init; }
+
+    public async Task<AppliedBatch> CommitAsync(
+        MultiDcKeyspace keyspace, Compare[] conditions, WriteOperation[] steps, CancellationToken cancellationToken)
+    {
+        var batch = BatchOperation.Of(conditions, steps);
+        return (AppliedBatch)await keyspace.WriteAsync(Maintains is null ? batch : batch with { Maintains = Maintains }, cancellationToken)
+            .ConfigureAwait(false);
+    }
 }
 
 /// <summary>
@@ -35,12 +46,17 @@ internal sealed class StateStore(ProviderConnection connection, StateUploads upl
         ReadAsync(key, ReadLevel.Linearizable, cancellationToken);
 
     /// <summary>Null if the state is absent. If a large state changes during the read, further attempts are linearizable.</summary>
-    public async Task<StoredState?> ReadAsync(string key, ReadLevel level, CancellationToken cancellationToken)
+    public Task<StoredState?> ReadAsync(string key, ReadLevel level, CancellationToken cancellationToken) =>
+        ReadAsync(Keyspace, key, level, cancellationToken);
+
+    /// <inheritdoc cref="ReadAsync(string, ReadLevel, CancellationToken)"/>
+    public static async Task<StoredState?> ReadAsync(
+        MultiDcKeyspace linearizable, string key, ReadLevel level, CancellationToken cancellationToken)
     {
         Revision? incomplete = null;
         for (var attempt = 0; attempt < MaxReadAttempts; attempt++)
         {
-            var keyspace = attempt == 0 && level.IsLocal ? Keyspace.WithReadLevel(level) : Keyspace;
+            var keyspace = attempt == 0 && level.IsLocal ? linearizable.WithReadLevel(level) : linearizable;
             if (await keyspace.GetEntryAsync(key, cancellationToken).ConfigureAwait(false) is not { } entry)
             {
                 return null;
@@ -82,7 +98,7 @@ internal sealed class StateStore(ProviderConnection connection, StateUploads upl
             .. change.Then,
         ];
         var result = await (large is null
-            ? Keyspace.BatchAsync(conditions, steps, [], cancellationToken)
+            ? change.CommitAsync(Keyspace, conditions, steps, cancellationToken)
             : uploads.WriteAsync(change, large, conditions, steps, cancellationToken)).ConfigureAwait(false);
         if (!result.Succeeded)
         {

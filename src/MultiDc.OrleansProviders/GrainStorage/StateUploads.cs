@@ -33,7 +33,8 @@ internal sealed partial class StateUploads(ProviderConnection connection, ILogge
         {
             if (await SendPartsAsync(change, large, conditions, cancellationToken).ConfigureAwait(false))
             {
-                commit = await Keyspace.BatchAsync([.. conditions, When.Exists(open)], [.. steps, Do.Delete(open)], cancellationToken)
+                commit = await change
+                    .CommitAsync(Keyspace, [.. conditions, When.Exists(open)], [.. steps, Do.Delete(open)], cancellationToken)
                     .ConfigureAwait(false);
             }
         }

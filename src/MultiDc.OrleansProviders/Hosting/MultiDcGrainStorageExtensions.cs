@@ -4,6 +4,7 @@ using Microsoft.Extensions.Options;
 using MultiDc.OrleansProviders;
 using MultiDc.OrleansProviders.GrainStorage;
 using MultiDc.OrleansProviders.Hosting;
+using MultiDc.OrleansProviders.Queries;
 using Orleans.Configuration;
 using Orleans.Providers;
 using Orleans.Runtime.Hosting;
@@ -110,6 +111,8 @@ public static class MultiDcGrainStorageExtensions
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IIncomingGrainCallFilter, StorageCallFilter>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IConfigureGrainContextProvider, StorageCallFilter>());
         services.AddOrderedDeactivation();
+        services.TryAddSingleton<GrainIndexes>();
+        services.TryAddSingleton<IGrainQueries, GrainQueries>();
         return services.AddGrainStorage(
             name, static (provider, name) => new MultiDcGrainStorage(provider, provider.OptionsOf<MultiDcStorageOptions>(name)));
     }

@@ -11,4 +11,7 @@ internal enum QueueKind
 
     /// <summary>Periodic scans of all shards, which can take long.</summary>
     Background,
+
+    /// <summary>Queries, which can read many states at once.</summary>
+    Queries,
 }

@@ -12,6 +12,9 @@ internal sealed class QueuedClient(IMultiDcClient inner, CallQueue queue, CallKi
     private const int BytesOfPlace = 4096;
     private const int PlacesOfScan = ProviderQueues.Places / 16;
 
+    // A page of one shard has up to 256 KiB.
+    private const int PlacesOfPage = 16;
+
     // Scans are slow, and Orleans sets no time limit for those of its reminder service. So they wait several times.
     private const int WaitsOfScan = 4;
 
@@ -42,6 +45,12 @@ internal sealed class QueuedClient(IMultiDcClient inner, CallQueue queue, CallKi
         () => Inner.WriteAsync(keyspace, operation, timeout ?? queue.CallTimeout, cancellationToken),
         static result => result is Rejected { Reason: RejectionReason.Overloaded },
         static detail => new Rejected(RejectionReason.Overloaded, detail), cancellationToken);
+
+    public override Task<ShardPage> ScanShardAsync(ShardPageRequest request, TimeSpan? timeout, CancellationToken cancellationToken) =>
+        queue.RunAsync(
+            readKind, PlacesOfPage, () => Inner.ScanShardAsync(request, timeout ?? queue.CallTimeout, cancellationToken),
+            static page => page.Rejection is { Reason: RejectionReason.Overloaded },
+            static detail => ShardPage.Of(new(RejectionReason.Overloaded, detail)), cancellationToken);
 
     // It reads all entries first. A caller who kept its places while it handles them could wait for itself.
     public override async IAsyncEnumerable<KeyValueEntry> ScanRangeAsync(

@@ -29,6 +29,8 @@ internal sealed class ApplicationKeys(string application)
 
     public string AllStates => $"{application}/state/";
 
+    public string AllIndexes => $"{application}/index/";
+
     public string AllOwners => $"{application}/owners/";
 
     public string AllStreams => $"{application}/streams/";
@@ -54,6 +56,23 @@ internal sealed class ApplicationKeys(string application)
     /// <summary>A key whose first braces are these is in the shard of the grain's claim and states.</summary>
     public static string TagOf(GrainId grain) => $"{{{Part(grain)}}}";
 
+    /// <summary>The grain of a tag. Null if the tag is shortened to a hash, or is not one that <see cref="TagOf"/> returns.</summary>
+    public static GrainId? GrainOf(string tag)
+    {
+        if (tag is not ['{', .. var id, '}'] || id.Split('/') is not [{ Length: > 0 } type, var key])
+        {
+            return null;
+        }
+
+        var grain = new GrainId(new(Unescape(type)), new(Unescape(key)));
+        return TagOf(grain) == tag ? grain : null;
+    }
+
+    public static bool IsShortened(string tag) => tag.Contains("%%", StringComparison.Ordinal);
+
+    /// <summary>What follows the tag in the key of a state with this name.</summary>
+    public static string SuffixOfState(string name) => $"}}/{Part(name)}";
+
     public static string StatePart(string parts, int number) => $"{parts}/{number:D2}";
 
     public static string OpenUpload(string parts) => $"{parts}/open";
@@ -71,6 +90,16 @@ internal sealed class ApplicationKeys(string application)
     public string PartsOfUpload(string upload) => AllStates + upload[AllUploads.Length..];
 
     public string StatesOf(GrainId grain) => $"{application}/state/{{{Part(grain)}}}/";
+
+    /// <summary>The prefix of the states of a type, except for those under <see cref="ShortenedStatesOf"/>.</summary>
+    public string StatesOf(GrainType type) => $"{AllStates}{{{Escape(type.AsSpan())}/";
+
+    /// <summary>The prefix of a type's states with shortened IDs. Null unless shortening also cuts the type's name.</summary>
+    public string? ShortenedStatesOf(GrainType type)
+    {
+        var runes = $"{Escape(type.AsSpan())}/".EnumerateRunes().ToArray();
+        return runes.Length > ReadableRunes ? $"{AllStates}{{{string.Concat(runes.Take(ReadableRunes))}%%" : null;
+    }
 
     public string State(GrainId grain, string name) => StatesOf(grain) + Part(name);
 
@@ -130,6 +159,12 @@ internal sealed class ApplicationKeys(string application)
         }
 
         return escaped.ToString();
+    }
+
+    private static byte[] Unescape(string part)
+    {
+        var bytes = Encoding.UTF8.GetBytes(part.Replace("+", "%2B", StringComparison.Ordinal));
+        return System.Net.WebUtility.UrlDecodeToBytes(bytes, 0, bytes.Length)!;
     }
 
     // No escaped text contains %%, so a shortened part never equals a whole one.

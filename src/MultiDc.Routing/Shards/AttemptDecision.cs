@@ -53,6 +53,7 @@ internal static class AttemptDecision
             Reason: RejectionReason.PreconditionFailed or RejectionReason.NotAnInteger or RejectionReason.OutOfRange
                 or RejectionReason.FencingTokenStale or RejectionReason.LimitReached or RejectionReason.LeaseNotFound
         } => last,
+        Rejected { Reason: RejectionReason.InvalidArgument, Revision: not null } => last,
         // So has the parent of a split, which knows the session's last write and will never apply another.
         Rejected { Reason: RejectionReason.UnknownKeyspace, Revision: not null } => last,
         Rejected rejected when mayHaveHappened => new Unknown($"an earlier attempt may have happened; the last one: {rejected.Detail}"),

@@ -54,6 +54,12 @@ internal static class OperationRights
             return missing;
         }
 
+        if (operation is TrackOperation { Index: { IndexPrefix: { } indexPrefix, StatePrefix: { } statePrefix } })
+        {
+            return Find(rights, AccessRight.Write, Encoding.UTF8.GetBytes(indexPrefix))
+                ?? Find(rights, AccessRight.Write, Encoding.UTF8.GetBytes(statePrefix));
+        }
+
         return operation is BatchOperation batch ? FindMissing(rights, batch) : Find(rights, AccessRight.Write, operation.Key);
     }
 
@@ -83,6 +89,14 @@ internal static class OperationRights
                 {
                     return missing;
                 }
+            }
+        }
+
+        foreach (var index in batch.Maintains ?? [])
+        {
+            if (index?.IndexPrefix is { } prefix && Find(rights, AccessRight.Write, Encoding.UTF8.GetBytes(prefix)) is { } missing)
+            {
+                return missing;
             }
         }
 

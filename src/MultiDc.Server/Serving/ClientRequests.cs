@@ -318,12 +318,18 @@ internal sealed class ClientRequests(
             : activation.Running?.LeaderChange.WaitAsync(timeout, isWrite) ?? new(timeout);
 
     private WriteCommand CommandOf(WriteRequest request, byte[]? ticket) =>
-        new(request.Session, request.Sequence, WithGrant(request.Operation, ticket))
+        new(request.Session, request.Sequence, WithGrant(WithoutUnknownIndexes(request.Operation), ticket))
         {
             // Without the clock the write finds no such lease, on silos of every release.
             ClockMilliseconds =
                 KeyExpiry.IsUsedBy(request.Operation.Content) && ReleaseGate.ShardClocks.Ask(policies.Ring).IsYes ? 0 : null,
         };
+
+    // While an earlier silo runs, no shard gets a tracker, so the batch has the same effect.
+    private WriteOperation WithoutUnknownIndexes(WriteOperation operation) =>
+        operation is BatchOperation { Maintains: not null } batch && !ReleaseGate.Trackers.Ask(policies.Ring).IsYes
+            ? batch with { Maintains = null }
+            : operation;
 
     /// <summary>The operation as a leader logs it in a system without permissions or earlier silos.</summary>
     public static WriteOperation WithGrant(WriteOperation operation) =>
@@ -361,8 +367,24 @@ internal sealed class ClientRequests(
             new(RejectionReason.NotReady, "a split has not opened the shard yet"),
         FinishOperation or AskOperation => null,
         PrepareOperation prepare => RefusalOf(prepare.WithoutLock()),
-        var operation => RefusalOf(operation?.Content!),
+        var operation => RefusalOf(operation?.Content!) ?? RefusalOfIndexes(operation),
     };
+
+    private Rejected? RefusalOfIndexes(WriteOperation? operation)
+    {
+        if (operation is not (TrackOperation or BatchOperation { Maintains: not null }))
+        {
+            return null;
+        }
+
+        var gate = ReleaseGate.Trackers.Ask(policies.Ring);
+        if (gate.IsUnknown)
+        {
+            return new(RejectionReason.NotReady, "this silo does not know yet whether all silos support indexes");
+        }
+
+        return operation is TrackOperation && gate.Earlier is { } earlier ? TrackOperation.RefusalBeside(earlier) : null;
+    }
 
     private Rejected? RefusalOf(WriteOperation operation) =>
         (OperationLimits.DescribeProblem(operation) ?? policies.DescribeProblem(address.Shard.Keyspace, operation)) is { } problem

@@ -18,9 +18,11 @@ namespace MultiDc.Server.StateMachine;
 /// fence           the guard's name, with its length
 /// batch           the comparisons, the operations of both branches; each list begins with its length (4)
 /// batch, lease    a batch, and then its grant as in a batch
+/// batch, indexes  a batch, the number of indexes that it maintains (4), each index
+/// track           the step (1), the generation (8), the index
 /// </code>
 /// A comparison is key, target (1), relation (1), value, number (8). An operation in a batch is its kind (1), and then the same as in a
-/// command.
+/// command. An index is its prefix, the prefix of its state keys and their suffix, each with its length.
 /// </summary>
 internal static partial class KeyValueCommandCodec
 {
@@ -33,6 +35,8 @@ internal static partial class KeyValueCommandCodec
         AddOperation => Kind.Add,
         AppendOperation => Kind.Append,
         MaxOperation => Kind.Max,
+        BatchOperation { Maintains: not null } => Kind.BatchWithIndexes,
+        TrackOperation => Kind.Track,
         BatchOperation batch => batch.Grant is null ? Kind.Batch : Kind.BatchWithLease,
         GetOperation => Kind.Get,
         ForgetGuardOperation => Kind.ForgetGuard,
@@ -130,6 +134,14 @@ internal static partial class KeyValueCommandCodec
                     WriteOperation(writer, granted);
                 }
 
+                if (batch.Maintains is { } indexes)
+                {
+                    WriteIndexes(writer, indexes);
+                }
+
+                break;
+            case TrackOperation track:
+                WriteTrack(writer, track);
                 break;
         }
     }
@@ -158,6 +170,11 @@ internal static partial class KeyValueCommandCodec
             Kind.Batch => new BatchOperation(key, ReadCompares(ref rest), ReadSteps(ref rest), ReadSteps(ref rest)),
             Kind.BatchWithLease =>
                 new BatchOperation(key, ReadCompares(ref rest), ReadSteps(ref rest), ReadSteps(ref rest)) { Grant = ReadGrant(ref rest) },
+            Kind.BatchWithIndexes => new BatchOperation(key, ReadCompares(ref rest), ReadSteps(ref rest), ReadSteps(ref rest))
+            {
+                Maintains = ReadIndexes(ref rest),
+            },
+            Kind.Track => ReadTrack(key, ref rest),
             Kind.Get => new GetOperation(key),
             Kind.ForgetGuard => new ForgetGuardOperation(key),
             Kind.PutWithLease => PutWithLease(FieldBytes.ReadUInt64(ref rest), FieldBytes.ReadPresentBytes(ref rest, "the value of a put")),

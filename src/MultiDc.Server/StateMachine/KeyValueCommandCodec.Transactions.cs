@@ -100,7 +100,7 @@ internal static partial class KeyValueCommandCodec
     }
 
     private static SessionOutcome ReadVote(ref ReadOnlyMemory<byte> rest) =>
-        (SessionOutcome)FieldBytes.ReadByte(ref rest) is var vote and > SessionOutcome.None and <= SessionOutcome.TooManyTransactions
+        (SessionOutcome)FieldBytes.ReadByte(ref rest) is var vote and > SessionOutcome.None and <= SessionOutcome.TrackedKey
             ? vote
             : throw new FormatException("a decision with an unknown vote");
 

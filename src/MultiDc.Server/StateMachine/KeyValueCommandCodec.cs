@@ -71,13 +71,15 @@ internal static partial class KeyValueCommandCodec
 
         // Since release 0.6.0.
         BatchWithLease = 27,
+        BatchWithIndexes = 28,
+        Track = 29,
     }
 
     /// <summary>True if the command writes one key, and has neither a lease nor a time to live.</summary>
     public static bool IsOfOneKey(ReadOnlySpan<byte> payload) => payload is [_, >= (byte)Kind.Put and <= (byte)Kind.Max, ..];
 
     /// <summary>True if the command is a batch that neither grants a lease nor has a time to live.</summary>
-    public static bool IsPlainBatch(ReadOnlySpan<byte> payload) => payload is [_, (byte)Kind.Batch, ..];
+    public static bool IsPlainBatch(ReadOnlySpan<byte> payload) => payload is [_, (byte)Kind.Batch or (byte)Kind.BatchWithIndexes, ..];
 
     /// <summary>True if the command has a <see cref="KeyValueCommand.ClockMilliseconds"/>.</summary>
     public static bool HasClock(ReadOnlySpan<byte> payload) =>

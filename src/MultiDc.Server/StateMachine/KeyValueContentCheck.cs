@@ -45,7 +45,7 @@ public sealed class KeyValueContentCheck : IStoredContentCheck
         StoredLease lease => lease.Lease.IsNone || lease.RenewedAt.Value < lease.Lease.Value || lease.RenewedAt > applied || lease.Keys is < 0 or > LeaseLimits.MaxKeysOfLease
             ? $"lease {lease.Lease} was renewed at index {lease.RenewedAt} and has {lease.Keys} keys, but applied is {applied}"
             : null,
-        StoredClock or StoredSplit => null,
+        StoredClock or StoredSplit or StoredTrackers => null,
         StoredTransactionMark => NoteMark(replica),
 
         // The mark's row comes first. A silo reads the others only if it is there.

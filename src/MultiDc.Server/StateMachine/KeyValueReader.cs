@@ -24,10 +24,22 @@ internal static class KeyValueReader
 
     public static async ValueTask<ScanReply> ScanAsync(IReplicaState state, ScanRequest request)
     {
+        using var view = state.OpenView();
+        var page = await ReadPageAsync(view, request);
+        if (!request.ReportsTrackers)
+        {
+            return page;
+        }
+
+        var trackers = StateRows.DecodeTrackers(await view.GetAsync(StateRows.TrackersKey));
+        return page with { Trackers = Array.FindAll(trackers, tracker => new TrackedKeys(tracker.Index).Overlaps(request.Prefix.Span)) };
+    }
+
+    private static async ValueTask<ScanReply> ReadPageAsync(IReplicaStateView view, ScanRequest request)
+    {
         var maxEntries = Math.Clamp(request.MaxEntries, 1, MaxPageEntries);
         var entries = new List<KeyValueEntry>();
         var bytes = 0;
-        using var view = state.OpenView();
 
         // One more row shows whether more follow.
         await foreach (var row in view.ScanFirstAsync(FirstRow(request), EndOf(request), request.Backwards, maxEntries + 1))

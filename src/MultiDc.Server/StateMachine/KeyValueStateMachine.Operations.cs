@@ -40,6 +40,8 @@ internal sealed partial class KeyValueStateMachine
                 return await ApplyBatchAsync(index, several);
             case TransactionStep step:
                 return await ApplyStepAsync(index, step);
+            case TrackOperation track:
+                return Track(index, track);
             case GrantLeaseOperation grant:
                 return Grant(index, grant);
             case KeepAliveOperation keep:

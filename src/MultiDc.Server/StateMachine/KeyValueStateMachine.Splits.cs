@@ -57,6 +57,7 @@ internal sealed partial class KeyValueStateMachine
             {
                 await LoadGuardsAsync(view);
                 await LoadLeasesAsync(view);
+                LoadTrackers(await view.GetAsync(StateRows.TrackersKey));
             }
 
             await LoadClockAsync();

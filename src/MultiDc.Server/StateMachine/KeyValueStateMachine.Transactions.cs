@@ -60,6 +60,7 @@ internal sealed partial class KeyValueStateMachine
         var holders = operation switch
         {
             PrepareOperation => [],
+            TrackOperation track => FindHolders(track),
             RevokeLeaseOperation revoke => await LeaseAsync(revoke.Lease) is null ? [] : FindHolders(await RowsOfLeaseAsync(revoke.Lease)),
             _ => Open.FindHolders(KeyUse.Of(operation)),
         };
@@ -86,6 +87,9 @@ internal sealed partial class KeyValueStateMachine
 
         switch (step)
         {
+            case PrepareOperation prepare when UsesTrackedKeys(prepare.Part):
+            case DecideOperation { Vote: SessionOutcome.Applied } decide when UsesTrackedKeys(decide.Part):
+                return SessionOutcome.TrackedKey;
             case PrepareOperation prepare:
                 return await PrepareAsync(index, prepare);
             case DecideOperation decide:

@@ -53,6 +53,7 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
         var known = new List<(SessionId, SessionRecord)>();
         using var view = state.OpenView();
         (isMarked, Split) = (false, SplitState.None);
+        LoadTrackers(null);
         await foreach (var row in view.ScanAsync(StateRows.FirstSession, StateRows.AfterSessions))
         {
             if (StateRows.IsTransactionMark(row))
@@ -64,6 +65,12 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
             if (row.Key.Span.SequenceEqual(StateRows.SplitKey.Span))
             {
                 Split = StateRows.DecodeSplit(row.Value);
+                continue;
+            }
+
+            if (StateRows.IsTrackersRow(row.Key.Span))
+            {
+                LoadTrackers(row.Value);
                 continue;
             }
 
@@ -105,6 +112,11 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
             }
 
             results[i] = command is null ? new(new Applied(new(entries[i].Index.Value))) : await ApplyAsync(entries[i].Id, command);
+            if (trackers.Count > 0)
+            {
+                await ApplyTrackersAsync(entries[i].Index, command);
+            }
+
             TellChanges(new(entries[i].Index.Value));
             SizeChangeAtMark = entries[i].Index == MarkedIndex ? SizeChange : SizeChangeAtMark;
             if (unchecked(RowsRead - rowsBefore) >= maxRows)
@@ -236,6 +248,7 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
         SessionOutcome.LeaseNotFound => new Rejected(RejectionReason.LeaseNotFound, "the lease does not exist, or has expired"),
         SessionOutcome.TooManyTransactions =>
             new Rejected(RejectionReason.LimitReached, "a shard has too many open transactions") { RetryAfter = TransactionsEndAfter },
+        SessionOutcome.TrackedKey => new Rejected(RejectionReason.InvalidArgument, LimitTexts.TrackedKey),
 
         // Writes are numbered from 1. If a faulty client sends number 0, the entry is in the log all the same. So every replica must give
         // it a result, and must not fail.

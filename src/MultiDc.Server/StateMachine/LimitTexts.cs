@@ -9,6 +9,10 @@ internal static class LimitTexts
     public const string LeasesOfUser = "a user with prefix permissions may hold only half of the leases that others leave free, and has "
         + "reached that limit";
 
+    public const string TrackedKey = "a batch over several shards can neither write the state of an indexed grain, nor use the keys of "
+        + "an index. Write that key separately";
+
+    public static readonly string Trackers = $"the keyspace has its maximum number of indexes ({TrackedIndex.MaxOfShard})";
     public static readonly string Value = $"the value would have more than {KeyLimits.MaxValueBytes} bytes";
     public static readonly string Results = $"the batch's results would have more than {BatchOperation.MaxResultBytes} bytes";
     public static readonly string Guards = $"the shard has its maximum number of guards ({Guard.MaxGuardsOfShard})";

@@ -32,6 +32,9 @@ internal enum SessionOutcome : byte
 
     /// <summary>A shard had no room for another transaction.</summary>
     TooManyTransactions = 9,
+
+    /// <summary>A batch over several shards used a key of an index, or wrote a state key that an index tracks.</summary>
+    TrackedKey = 10,
 }
 
 /// <summary>What a shard remembers of a session.</summary>

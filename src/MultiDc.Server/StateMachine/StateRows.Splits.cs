@@ -19,7 +19,8 @@ internal static partial class StateRows
     public static readonly ReadOnlyMemory<byte> SplitKey = SessionKey(new(ulong.MaxValue));
 
     /// <summary>True for the rows that children get. Sessions and transactions end with the parent.</summary>
-    public static bool IsCopied(ReadOnlySpan<byte> row) => row[0] is EntryPrefix or (>= GuardPrefix and <= ClockPrefix);
+    public static bool IsCopied(ReadOnlySpan<byte> row) =>
+        row[0] is EntryPrefix or (>= GuardPrefix and <= ClockPrefix) || IsTrackersRow(row);
 
     /// <summary>The key whose shard has the row. Null: all children get it.</summary>
     public static ReadOnlyMemory<byte>? OwnerOf(ReadOnlyMemory<byte> row) => row.Span[0] == EntryPrefix ? KeyOfEntryRow(row)

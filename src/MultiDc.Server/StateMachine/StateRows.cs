@@ -8,6 +8,7 @@ namespace MultiDc.Server.StateMachine;
 /// <code>
 /// 0x10 key          entry: version (1), create revision (8), modify revision (8), times written (8), value
 /// 0x20 session (8)  session: version (1), last sequence (8), last used at (8), outcome (1), revision of the outcome (8)
+/// 0x20 0xFF..FE     index trackers, see StateRows.Trackers.cs
 /// 0x30 name         guard: version (1), token (8), index of the write that raised it (8)
 /// 0x40 lease (8)    lease: version (1), time to live in milliseconds (8), index of the last renewal (8), number of keys (4)
 /// 0x41 lease (8) key  the key is bound to the lease: version (1)
@@ -124,7 +125,7 @@ internal static partial class StateRows
         var hasAnswers = row is [SessionVersionWithAnswers, ..];
         CheckVersion(row, SessionBytes, hasAnswers ? SessionVersionWithAnswers : Version);
         if ((row.Length != SessionBytes && !hasAnswers)
-            || row[17] > (byte)(hasAnswers ? SessionOutcome.TooManyTransactions : SessionOutcome.WrongShard))
+            || row[17] > (byte)(hasAnswers ? SessionOutcome.TrackedKey : SessionOutcome.WrongShard))
         {
             throw new FormatException($"a session row of {row.Length} bytes with outcome {row[17]}");
         }

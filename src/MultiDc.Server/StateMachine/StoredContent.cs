@@ -18,6 +18,7 @@ public abstract record StoredContent
         var key when StateRows.IsIntentRow(key) => IntentOf(StateRows.AttemptOfRow(row.Key), StateRows.DecodeIntent(row.Value)),
         var key when StateRows.IsDecisionRow(key) => new StoredDecision(StateRows.DecodeDecision(row)),
         var key when key.SequenceEqual(StateRows.SplitKey.Span) => new StoredSplit($"{StateRows.DecodeSplit(row.Value).Phase}"),
+        var key when StateRows.IsTrackersRow(key) => new StoredTrackers(StateRows.DecodeTrackers(row.Value)),
         var key when StateRows.IsSplitMark(key) => new StoredSplit("Mark"),
         _ when StateRows.IsTransactionMark(row) => new StoredTransactionMark(),
         var key => SessionOf(StateRows.SessionOfRow(key), StateRows.DecodeSession(row.Value.Span), StateRows.DecodeAnswer(row.Value)),
@@ -65,6 +66,7 @@ public abstract record StoredContent
             SessionOutcome.LimitReached => StoredOutcome.LimitReached,
             SessionOutcome.LeaseNotFound => StoredOutcome.LeaseNotFound,
             SessionOutcome.TooManyTransactions => StoredOutcome.TooManyTransactions,
+            SessionOutcome.TrackedKey => StoredOutcome.TrackedKey,
             _ => throw new System.Diagnostics.UnreachableException(),
         },
         record.OutcomeRevision,
@@ -151,4 +153,7 @@ public enum StoredOutcome
 
     /// <summary>A shard had no room for another transaction.</summary>
     TooManyTransactions,
+
+    /// <summary>A batch over several shards used a key that an index tracks.</summary>
+    TrackedKey,
 }

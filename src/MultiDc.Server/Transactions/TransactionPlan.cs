@@ -54,7 +54,8 @@ internal sealed class TransactionPlan
 
     /// <summary>A participant's refusal that is not of its state. Another attempt would get it too. Null if there is none.</summary>
     public static Rejected? FindRefusal(WriteResult[] votes) => votes.OfType<Rejected>().FirstOrDefault(static vote =>
-        vote.Reason is RejectionReason.QuotaExceeded or RejectionReason.InvalidArgument or RejectionReason.UnknownKeyspace);
+        vote is { Reason: RejectionReason.QuotaExceeded or RejectionReason.UnknownKeyspace }
+            or { Reason: RejectionReason.InvalidArgument, Revision: null });
 
     public BatchOperation PartOf(int shard)
     {
@@ -189,6 +190,9 @@ internal sealed class TransactionPlan
         RejectionReason.LimitReached when batch.Guard is not null && vote is Rejected { RetryAfter: null } => SessionOutcome.LimitReached,
         RejectionReason.LimitReached => SessionOutcome.TooManyTransactions,
         RejectionReason.LeaseNotFound => SessionOutcome.LeaseNotFound,
+
+        // Only the state machine's rejections have a revision.
+        RejectionReason.InvalidArgument when vote is Rejected { Revision: not null } => SessionOutcome.TrackedKey,
         _ => null,
     };
 

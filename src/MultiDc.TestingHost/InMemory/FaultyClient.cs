@@ -83,6 +83,11 @@ internal class FaultyClient(MultiDcClient real, ClientFaults faults) : Delegatin
         return ScanAsync(keyspace, keys.Prefix, entries, cancellationToken);
     }
 
+    public override Task<ShardPage> ScanShardAsync(ShardPageRequest request, TimeSpan? timeout, CancellationToken cancellationToken) =>
+        faults.RejectRead(request.Keyspace.Name, request.Keys.Prefix) is { } rejected
+            ? Task.FromResult(ShardPage.Of(rejected))
+            : Inner.ScanShardAsync(request, timeout, cancellationToken);
+
     public override async Task<long> CountAsync(string keyspace, KeyInterval keys, TimeSpan? timeout, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(keys);

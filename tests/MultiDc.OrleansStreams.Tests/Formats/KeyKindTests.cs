@@ -1,6 +1,7 @@
 using System.Reflection;
 using System.Text;
 using MultiDc.Backup;
+using MultiDc.OrleansProviders.Queries.Core;
 using MultiDc.OrleansProviders.Shared;
 using MultiDc.OrleansStreams.Core;
 using MultiDc.OrleansStreams.Storage;
@@ -15,6 +16,7 @@ public sealed class KeyKindTests
 {
     private static readonly ApplicationKeys Application = new("shop");
     private static readonly StreamKeys Streams = new(Application);
+    private static readonly IndexKeys Index = new(Application, "by-customer.1");
     private static readonly GrainId Grain = GrainId.Create("cart", "a/{b}");
     private static readonly string Tag = StreamKeys.TagOf(Orders);
     private static readonly string State = Application.State(Grain, "cart");
@@ -24,7 +26,8 @@ public sealed class KeyKindTests
     private static readonly string[] NoKeys =
     [
         "Unused", "PartsOf", "TagOf", "PartsOfUpload", "StatesOf", "CopyMarksOf", "RemindersAt", "RemindersOf", "Cluster", "OwnersOf",
-        "SiloLock", "OutboxEntry", "SourceOf", "RecordsFrom", "ParkedOf", "MarksAt", "OutboxesOf",
+        "SiloLock", "OutboxEntry", "SourceOf", "RecordsFrom", "ParkedOf", "MarksAt", "OutboxesOf", "ShortenedStatesOf", "SuffixOfState",
+        "Id", "IdOf", "Prefix",
     ];
 
     private static readonly (string Member, string Key, OrleansKeyKind Kind)[] Decisions =
@@ -48,6 +51,11 @@ public sealed class KeyKindTests
         ("Owner", Application.Owner(Grain), OrleansKeyKind.Owned),
         ("SiloStatus", Application.SiloStatus("lease"), OrleansKeyKind.Owned),
         ("Consumer", Application.Consumer(new("cart", [])), OrleansKeyKind.Owned),
+        ("Entry", Index.Entry(IndexValue.Of("ada")!, ApplicationKeys.TagOf(Grain)), OrleansKeyKind.Owned),
+        ("Mark", Index.Mark(ApplicationKeys.TagOf(Grain)), OrleansKeyKind.Owned),
+        ("Progress", Index.Progress(1), OrleansKeyKind.Owned),
+        ("Worker", Index.Worker, OrleansKeyKind.Owned),
+        ("Audit", Index.Audit, OrleansKeyKind.Owned),
         ("Claim", Streams.Claim(Tag), OrleansKeyKind.Owned),
         ("Subscription", Streams.Subscription(Tag, Id), OrleansKeyKind.Subscription),
         ("Outbox", Streams.Outbox(Orders, ApplicationKeys.TagOf(Grain)) + "entry", OrleansKeyKind.OutboxEntry),
@@ -60,7 +68,7 @@ public sealed class KeyKindTests
     [Fact]
     public void Every_kind_of_key_has_a_rule_for_partial_restores()
     {
-        var members = new[] { typeof(ApplicationKeys), typeof(StreamKeys) }
+        var members = new[] { typeof(ApplicationKeys), typeof(StreamKeys), typeof(IndexKeys) }
             .SelectMany(static type => type.GetMethods(BindingFlags.Public | BindingFlags.Instance | BindingFlags.Static))
             .Where(static method => method.ReturnType == typeof(string) && method.DeclaringType != typeof(object))
             .Select(static method => method.Name.Replace("get_", "", StringComparison.Ordinal))
@@ -69,6 +77,10 @@ public sealed class KeyKindTests
         Assert.Empty(members.Except(NoKeys).Except(Decisions.Select(static one => one.Member)));
         Assert.All(Decisions, static one => Assert.Equal(one.Kind, Classify(one.Key).Kind));
     }
+
+    [Fact]
+    public void A_mark_that_a_shard_has_written_never_comes_back() =>
+        Assert.Equal(OrleansKeyKind.Owned, OrleansKey.Of(Encoding.UTF8.GetBytes(Index.Mark(ApplicationKeys.TagOf(Grain))), []).Kind);
 
     [Fact]
     public void The_keys_of_a_grain_name_the_same_grain()

@@ -14,6 +14,9 @@ public sealed class OperationGoldenTests
     private const string Acquisition =
         Key + "00000000" + "01000000" + "0B" + Key + "E803000000000050" + "0100000076" + "00000000";
 
+    private const string IndexHex = "02000000" + "692F" + "03000000" + "737B74" + "02000000" + "7D6E";
+
+    private static readonly TrackedIndex Index = new("i/", "s{t", "}n");
     private static readonly GrantLeaseOperation Grant = new(Bytes("key"), TimeSpan.FromSeconds(1));
 
     private static readonly BatchOperation Acquiring =
@@ -41,6 +44,12 @@ public sealed class OperationGoldenTests
         ["fence"] = (
             BatchOperation.Of(null, [new FenceOperation(Bytes("key"), "lock")]),
             "0208" + Session + NoGuard + Key + "00000000" + "01000000" + ("0F" + Key + "04000000" + "6C6F636B") + "00000000"),
+        ["batch that maintains an index"] = (
+            BatchOperation.Of(null, [new DeleteOperation(Bytes("key"))]) with { Maintains = [Index] },
+            "021C" + Session + NoGuard + Key + "00000000" + "01000000" + ("03" + Key) + "00000000" + "01000000" + IndexHex),
+        ["track"] = (
+            new TrackOperation(Bytes("key"), TrackerStep.Complete, Index, new(7)),
+            "021D" + Session + NoGuard + Key + "01" + "0700000000000000" + IndexHex),
         ["key count"] = (
             BatchOperation.Of([Compare.KeyCount(Bytes("key"), 2)], null),
             "0208" + Session + NoGuard + Key + "01000000" + (Key + "0501" + "00000000" + "0200000000000000") + "00000000" + "00000000"),
@@ -77,6 +86,20 @@ public sealed class OperationGoldenTests
         Assert.Equal(Hex, Convert.ToHexString(KeyValueCommandCodec.Encode(new ExpireLeasesCommand([(new(5), new(9))])).Span));
         Assert.Equal(Hex, Convert.ToHexString(KeyValueCommandCodec.Encode(KeyValueCommandCodec.Decode(Convert.FromHexString(Hex))).Span));
         GoldenTests.Damage(Convert.FromHexString(Hex), static bytes => KeyValueCommandCodec.Decode(bytes));
+    }
+
+    [Fact]
+    public void The_row_of_trackers_keeps_its_bytes()
+    {
+        const string Hex = "05" + "01000000" + "0700000000000000" + "01" + IndexHex;
+        IndexTracker[] trackers = [new(Index, new(7), IsComplete: true)];
+        Assert.Equal("20FFFFFFFFFFFFFFFE", Convert.ToHexString(StateRows.TrackersKey.Span));
+        Assert.Equal(Hex, Convert.ToHexString(StateRows.Encode(trackers).Span));
+        Assert.Equal(trackers, StateRows.DecodeTrackers(Convert.FromHexString(Hex)));
+        GoldenTests.Damage(Convert.FromHexString(Hex), static bytes => StateRows.DecodeTrackers(bytes));
+
+        // This is how earlier releases read the row, so they stop.
+        Assert.Throws<FormatException>(static () => StateRows.DecodeSession(Convert.FromHexString(Hex)));
     }
 
     [Fact]

@@ -1,0 +1,37 @@
+using System.Buffers.Text;
+using System.Text;
+
+namespace MultiDc.OrleansProviders.Queries.Core;
+
+/// <summary>A cursor is <c>1.</c> and the last returned key in Base64url, without the application's name. Applications store them.</summary>
+internal static class Cursors
+{
+    private const string Version = "1.";
+
+    public static string Of(string key) => Version + Base64Url.EncodeToString(Encoding.UTF8.GetBytes(WithoutApplication(key)));
+
+    /// <summary>Returns the key of a cursor.</summary>
+    /// <param name="after">The cursor.</param>
+    /// <param name="prefix">The prefix of all keys that the query can return.</param>
+    /// <exception cref="ArgumentException">No such query has returned the cursor.</exception>
+    public static byte[] Parse(string after, string prefix)
+    {
+        if (after.Length <= 2 * KeyLimits.MaxKeyBytes && after.StartsWith(Version, StringComparison.Ordinal)
+            && Base64Url.IsValid(after.AsSpan(Version.Length)))
+        {
+            var application = Encoding.UTF8.GetBytes(prefix[..^WithoutApplication(prefix).Length]);
+            byte[] key = [.. application, .. Base64Url.DecodeFromChars(after.AsSpan(Version.Length))];
+            if (key.Length < KeyLimits.MaxKeyBytes && key.AsSpan().StartsWith(Encoding.UTF8.GetBytes(prefix)))
+            {
+                return key;
+            }
+        }
+
+        throw new ArgumentException(
+            "The cursor does not belong to this query. Pass the Cursor of a result from the same index and version, or from a scan of "
+            + "the same grain class.",
+            nameof(after));
+    }
+
+    private static string WithoutApplication(string key) => key[(key.IndexOf('/', StringComparison.Ordinal) + 1)..];
+}

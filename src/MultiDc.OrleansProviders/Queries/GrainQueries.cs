@@ -1,0 +1,147 @@
+using System.Runtime.CompilerServices;
+using System.Text;
+using MultiDc.OrleansProviders.Queries.Core;
+using MultiDc.OrleansProviders.Queries.Runtime;
+using MultiDc.OrleansProviders.Shared;
+
+namespace MultiDc.OrleansProviders.Queries;
+
+/// <summary>Checks the arguments of queries, and turns keys into grains.</summary>
+internal sealed class GrainQueries(GrainIndexes indexes) : IGrainQueries
+{
+    public IAsyncEnumerable<GrainId> ListAsync<TGrain>(GrainId? after, CancellationToken cancellationToken)
+    {
+        var type = indexes.Classes.TypeOf(typeof(TGrain));
+        if (after is { } last && last.Type != type)
+        {
+            throw new ArgumentException($"The grain {last} is not of type {type}.", nameof(after));
+        }
+
+        var afterTag = after is null ? null : ApplicationKeys.TagOf(after.Value);
+        var lists = indexes.Classes.FindStorages(typeof(TGrain)).Select(storage => ListAsync(storage, type, afterTag, default));
+        return DistinctGrainsAsync(lists.Aggregate(static (one, other) => MergeAsync(one, other, default)), cancellationToken);
+    }
+
+    public IAsyncEnumerable<StoredGrain<TState>> ScanAsync<TGrain, TState>(
+        string? stateName, string? after, CancellationToken cancellationToken)
+    {
+        var stored = indexes.Classes.FindState<TGrain, TState>(stateName);
+        var afterKey = string.IsNullOrEmpty(after) ? null : Cursors.Parse(after, stored.States.Prefix);
+        return ScanAsync<TState>(stored, afterKey, cancellationToken);
+    }
+
+    public IAsyncEnumerable<StoredGrain<TState>> FindAsync<TGrain, TState, TValue>(
+        GrainIndex<TGrain, TState, TValue> index, TValue value, string? after, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(index);
+        var wanted = IndexValue.Of(value) ?? throw new ArgumentNullException(nameof(value), "Null is not indexed, so it cannot be found.");
+        var added = indexes.Get(index);
+        return FindAsync<TState>(added, Continue(added, QueryRange.Equal(added.Definition.Keys, wanted), after), cancellationToken);
+    }
+
+    public IAsyncEnumerable<StoredGrain<TState>> FindRangeAsync<TGrain, TState, TValue>(
+        GrainIndex<TGrain, TState, TValue> index, TValue? from, TValue? before, bool descending, string? after,
+        CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(index);
+        var added = indexes.Get(index);
+        var range = QueryRange.Between(added.Definition.Keys, IndexValue.Of(from), IndexValue.Of(before), descending);
+        return FindAsync<TState>(added, Continue(added, range, after), cancellationToken);
+    }
+
+    public Task WaitForIndexAsync<TGrain, TState, TValue>(GrainIndex<TGrain, TState, TValue> index, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(index);
+        return QueryOf(indexes.Get(index)).WaitUntilReadyAsync(cancellationToken);
+    }
+
+    private static IndexQuery QueryOf(AddedIndex index) => new(index.Definition, index.Storage.Shards, index.Storage.Storage.Options.Time);
+
+    private static QueryRange Continue(AddedIndex index, QueryRange range, string? after) =>
+        string.IsNullOrEmpty(after) ? range : range.After(Cursors.Parse(after, index.Definition.Keys.AllEntries));
+
+    private static async IAsyncEnumerable<StoredGrain<TState>> FindAsync<TState>(
+        AddedIndex index, QueryRange range, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        await index.Storage.Scans.RequireWholeTypeNamesAsync(index.Definition.States.Type, cancellationToken).ConfigureAwait(false);
+        await foreach (var (read, entry) in QueryOf(index).FindAsync(range, cancellationToken).ConfigureAwait(false))
+        {
+            yield return new(StateKey.GrainOf(read.Tag, read.Key), (TState)read.State!, Cursors.Of(entry));
+        }
+    }
+
+    private static async IAsyncEnumerable<StoredGrain<TState>> ScanAsync<TState>(
+        StoredClass stored, byte[]? afterKey, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var scans = stored.Storage.Scans;
+        await scans.RequireWholeTypeNamesAsync(stored.States.Type, cancellationToken).ConfigureAwait(false);
+        var reader = new StateReader(stored.Storage.Shards.Keyspace, stored.States, select: null);
+        await foreach (var entry in scans.ScanAsync(stored.States.Prefix, afterKey, cancellationToken).ConfigureAwait(false))
+        {
+            if (stored.States.TagOf(entry) is not { } tag)
+            {
+                continue;
+            }
+
+            var read = await reader.DecodeAsync(tag, entry, cancellationToken).ConfigureAwait(false);
+            if (read.Failure is { } failure)
+            {
+                throw failure;
+            }
+
+            if (read.State is { } state)
+            {
+                yield return new(StateKey.GrainOf(tag, read.Key), (TState)state, Cursors.Of(read.Key));
+            }
+        }
+    }
+
+    private static async IAsyncEnumerable<GrainId> ListAsync(
+        QueriedStorage storage, GrainType type, string? afterTag, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        await storage.Scans.RequireWholeTypeNamesAsync(type, cancellationToken).ConfigureAwait(false);
+        await foreach (var key in storage.Scans.ListAsync(storage.Keys.StatesOf(type), afterTag, cancellationToken).ConfigureAwait(false))
+        {
+            yield return StateKey.GrainOf(key.Tag, key.In(storage.Keys));
+        }
+    }
+
+    // Both lists are in the order of their keys.
+    private static async IAsyncEnumerable<GrainId> MergeAsync(
+        IAsyncEnumerable<GrainId> one, IAsyncEnumerable<GrainId> other, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        await using var left = one.GetAsyncEnumerator(cancellationToken);
+        await using var right = other.GetAsyncEnumerator(cancellationToken);
+        var hasLeft = await left.MoveNextAsync().ConfigureAwait(false);
+        var hasRight = await right.MoveNextAsync().ConfigureAwait(false);
+        while (hasLeft || hasRight)
+        {
+            if (!hasRight || (hasLeft && OrderOf(left.Current).SequenceCompareTo(OrderOf(right.Current)) <= 0))
+            {
+                yield return left.Current;
+                hasLeft = await left.MoveNextAsync().ConfigureAwait(false);
+            }
+            else
+            {
+                yield return right.Current;
+                hasRight = await right.MoveNextAsync().ConfigureAwait(false);
+            }
+        }
+
+        static byte[] OrderOf(GrainId grain) => Encoding.UTF8.GetBytes(ApplicationKeys.TagOf(grain));
+    }
+
+    private static async IAsyncEnumerable<GrainId> DistinctGrainsAsync(
+        IAsyncEnumerable<GrainId> sorted, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        GrainId? last = null;
+        await foreach (var grain in sorted.WithCancellation(cancellationToken).ConfigureAwait(false))
+        {
+            if (grain != last)
+            {
+                last = grain;
+                yield return grain;
+            }
+        }
+    }
+}

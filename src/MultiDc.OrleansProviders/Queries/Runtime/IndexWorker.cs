@@ -1,0 +1,207 @@
+using Microsoft.Extensions.Logging;
+using MultiDc.Client;
+using MultiDc.OrleansProviders.Queries.Core;
+using MultiDc.OrleansProviders.Shared;
+
+namespace MultiDc.OrleansProviders.Queries.Runtime;
+
+/// <summary>
+/// Builds, repairs and audits an index while this silo has the index's worker key. That key only avoids duplicate work, so two workers do
+/// no harm. It is not a lock, because locks need a permission outside the application's prefix.
+/// </summary>
+/// <param name="index">The index.</param>
+/// <param name="shards">Its keyspace.</param>
+/// <param name="self">This silo.</param>
+/// <param name="time">The clock.</param>
+/// <param name="logger">The log.</param>
+internal sealed partial class IndexWorker(IndexDefinition index, KeyspaceShards shards, WorkerRecord self, TimeProvider time, ILogger logger)
+{
+    public static readonly TimeSpan ClaimLife = TimeSpan.FromSeconds(10);
+
+    // A replica that is cut off would never show any work.
+    private const int StalePasses = 30;
+
+    // A pass that only meets unreadable states again takes at most a tenth of the time.
+    private const int RestFactor = 10;
+
+    private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan ClaimPeriod = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan BusyPause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan IdlePause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LongestRest = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan AuditCheckPeriod = TimeSpan.FromHours(1);
+    private static readonly TimeSpan AuditPeriod = TimeSpan.FromDays(1);
+
+    private volatile string? problem;
+    private string? loggedProblem;
+
+    private MultiDcKeyspace Keyspace => shards.Keyspace;
+
+    /// <summary>Runs until it is stopped, and then lets another silo take over.</summary>
+    public async Task RunAsync(CancellationToken stop)
+    {
+        var pauses = new Backoff(FirstRetry, ClaimPeriod);
+        while (!stop.IsCancellationRequested)
+        {
+            if (await TryClaimAsync(ReadLevel.Local, stop).ConfigureAwait(false) == true)
+            {
+                await WorkAsync(stop).ConfigureAwait(false);
+            }
+
+            await PauseAsync(pauses.Next(), stop).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Deletes the worker key if this silo has it. Otherwise the key would expire.</summary>
+    public async Task ReleaseAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (await Keyspace.GetEntryAsync(index.Keys.Worker, cancellationToken).ConfigureAwait(false) is { } entry && IsOwn(entry))
+            {
+                await Keyspace.TryDeleteAsync(index.Keys.Worker, entry.ModifyRevision, cancellationToken).ConfigureAwait(false);
+            }
+        }
+        catch (Exception exception) when (exception is MultiDcException or OperationCanceledException or ObjectDisposedException)
+        {
+            LogRetrying(logger, index.Keys.Id, exception.Message);
+        }
+    }
+
+    private async Task WorkAsync(CancellationToken stop)
+    {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        var work = Task.WhenAll(KeepUpAsync(ended.Token), AuditDailyAsync(ended.Token));
+        do
+        {
+            await PauseAsync(ClaimPeriod, stop).ConfigureAwait(false);
+        }
+        while (!stop.IsCancellationRequested && await TryClaimAsync(ReadLevel.Linearizable, stop).ConfigureAwait(false) != false);
+
+        await ended.CancelAsync().ConfigureAwait(false);
+
+        // A selector may hang, and must not keep the silo from stopping.
+        await work.WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    // Null if MultiDc has not answered.
+    private async Task<bool?> TryClaimAsync(ReadLevel level, CancellationToken stop)
+    {
+        try
+        {
+            var key = index.Keys.Worker;
+            var present = await Keyspace.WithReadLevel(level).GetEntryAsync(key, stop).ConfigureAwait(false);
+            if (present is not null && !IsOwn(present))
+            {
+                return false;
+            }
+
+            var put = Do.PutBytes(key, StoredValue.OfJson(self with { Problem = problem }), ClaimLife);
+            return (await Keyspace.BatchAsync([Conditions.Unchanged(key, present)], [put], stop).ConfigureAwait(false)).Succeeded;
+        }
+        catch (Exception exception)
+        {
+            Report(exception, stop);
+            return null;
+        }
+    }
+
+    // A key that does not expire has no worker. An operator or a restore has written it.
+    private bool IsOwn(KeyValueEntry entry) =>
+        entry.Lease.IsNone || entry.Value.Span.IndexOf(System.Text.Encoding.UTF8.GetBytes(self.Id.ToString())) >= 0;
+
+    private async Task KeepUpAsync(CancellationToken stop)
+    {
+        await Task.Yield();
+        var upkeep = new IndexUpkeep(index, shards);
+        for (var pass = 0; !stop.IsCancellationRequested; pass = (pass + 1) % StalePasses)
+        {
+            var startedAt = time.GetTimestamp();
+            var pause = IdlePause;
+            try
+            {
+                var result = await upkeep.RunAsync(mayBeStale: pass > 0, stop).ConfigureAwait(false);
+                problem = result.Unreadable;
+                Warn(result.Unreadable);
+                pause = result.HasWorked ? BusyPause : RestAfter(time.GetElapsedTime(startedAt));
+            }
+            catch (Exception exception)
+            {
+                problem = exception.Message;
+                Report(exception, stop);
+                shards.Forget();
+            }
+
+            await PauseAsync(pause, stop).ConfigureAwait(false);
+        }
+    }
+
+    private static TimeSpan RestAfter(TimeSpan pass) => new(Math.Clamp(RestFactor * pass.Ticks, IdlePause.Ticks, LongestRest.Ticks));
+
+    private async Task AuditDailyAsync(CancellationToken stop)
+    {
+        await PauseAsync(AuditCheckPeriod, stop).ConfigureAwait(false);
+        while (!stop.IsCancellationRequested)
+        {
+            try
+            {
+                await AuditIfDueAsync(stop).ConfigureAwait(false);
+            }
+            catch (Exception exception)
+            {
+                Report(exception, stop);
+            }
+
+            await PauseAsync(AuditCheckPeriod, stop).ConfigureAwait(false);
+        }
+    }
+
+    private async Task AuditIfDueAsync(CancellationToken stop)
+    {
+        if (await Keyspace.GetEntryAsync(index.Keys.Audit, stop).ConfigureAwait(false) is not null
+            || await new IndexAudit(index, shards).RunAsync(stop).ConfigureAwait(false) is not { } found)
+        {
+            return;
+        }
+
+        await Keyspace.PutAsync(index.Keys.Audit, StoredValue.OfJson(found), AuditPeriod, stop).ConfigureAwait(false);
+        if (found.Missing > 0)
+        {
+            LogMissing(logger, index.Keys.Id, found.Missing);
+        }
+    }
+
+    private void Report(Exception exception, CancellationToken stop)
+    {
+        if (stop.IsCancellationRequested || exception is MultiDcOutcomeUnknownException or MultiDcRejectedException { IsTransient: true }
+            or MultiDcRejectedException { Reason: RejectionReason.UnknownKeyspace })
+        {
+            LogRetrying(logger, index.Keys.Id, exception.Message);
+            return;
+        }
+
+        Warn(exception.Message);
+    }
+
+    private void Warn(string? reason)
+    {
+        if (reason is not null && Interlocked.Exchange(ref loggedProblem, reason) != reason)
+        {
+            LogStuck(logger, index.Keys.Id, reason);
+        }
+    }
+
+    private async Task PauseAsync(TimeSpan pause, CancellationToken stop) =>
+        await Task.Delay(pause, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    [LoggerMessage(6343, LogLevel.Debug, "The upkeep of index {Index} will be retried: {Reason}")]
+    private static partial void LogRetrying(ILogger logger, string index, string reason);
+
+    [LoggerMessage(6344, LogLevel.Warning,
+        "Index {Index} cannot be brought up to date, so its queries may fail. The silo keeps retrying. {Reason}")]
+    private static partial void LogStuck(ILogger logger, string index, string reason);
+
+    [LoggerMessage(6345, LogLevel.Warning, "Index {Index} lacked the entries of {Count} states, so queries may have missed them. They have"
+        + " been added. If the selector has changed, increase the version of the index")]
+    private static partial void LogMissing(ILogger logger, string index, long count);
+}

@@ -1,0 +1,67 @@
+using System.Runtime.CompilerServices;
+using System.Text;
+using MultiDc.Client;
+using MultiDc.Client.Hosting;
+using MultiDc.OrleansProviders.Queries.Core;
+using MultiDc.OrleansProviders.Shared;
+
+namespace MultiDc.OrleansProviders.Queries.Runtime;
+
+/// <summary>Scans the states of an application page by page, so any number of them needs bounded memory.</summary>
+/// <param name="client">A client whose scans do not wait in a queue, because that would read all their entries first.</param>
+/// <param name="keyspace">The keyspace of the states.</param>
+/// <param name="application">The keys of the application.</param>
+internal sealed class StateScans(IMultiDcClient client, string keyspace, ApplicationKeys application)
+{
+    /// <summary>The states under a prefix, in the order of their keys. No value is transferred.</summary>
+    /// <param name="prefix">A prefix of state keys.</param>
+    /// <param name="afterTag">Skips all states up to this grain's.</param>
+    /// <param name="cancellationToken">Ends the scan.</param>
+    public async IAsyncEnumerable<StateKey> ListAsync(
+        string prefix, string? afterTag, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        // The character after the slash that follows the tag.
+        var keys = IntervalOf(prefix, afterTag is null ? null : Encoding.UTF8.GetBytes($"{application.AllStates}{afterTag}0"));
+        await using var entries = client.ScanWithoutValuesAsync(keyspace, keys, cancellationToken).GetAsyncEnumerator(cancellationToken);
+        while (await MoveNextAsync(entries, prefix).ConfigureAwait(false))
+        {
+            if (StateKey.Parse(application, entries.Current.Key.Span) is { } key)
+            {
+                yield return key;
+            }
+        }
+    }
+
+    /// <summary>The keys under a prefix, with their values.</summary>
+    public IAsyncEnumerable<KeyValueEntry> ScanAsync(string prefix, byte[]? afterKey, CancellationToken cancellationToken) =>
+        client.Keyspace(keyspace).ScanAsync(IntervalOf(prefix, afterKey is null ? null : [.. afterKey, 0]), cancellationToken);
+
+    /// <summary>The hash of a long ID can also replace part of a long type name, so a scan of the type's prefix would miss it.</summary>
+    /// <exception cref="OrleansException">There is such a state.</exception>
+    public async Task RequireWholeTypeNamesAsync(GrainType type, CancellationToken cancellationToken)
+    {
+        if (application.ShortenedStatesOf(type) is { } prefix
+            && await ListAsync(prefix, null, cancellationToken).FirstOrDefaultAsync(cancellationToken).ConfigureAwait(false) is { } key)
+        {
+            throw StateKey.IdTooLong(key.In(application));
+        }
+    }
+
+    private static KeyInterval IntervalOf(string prefix, byte[]? from)
+    {
+        var all = KeyInterval.OfPrefix(prefix);
+        return from is null ? all : KeyInterval.Between(from, all.Before);
+    }
+
+    private async ValueTask<bool> MoveNextAsync(IAsyncEnumerator<KeyValueEntry> entries, string prefix)
+    {
+        try
+        {
+            return await entries.MoveNextAsync().ConfigureAwait(false);
+        }
+        catch (MultiDcUnavailableException exception)
+        {
+            throw exception.ToException(keyspace, prefix);
+        }
+    }
+}

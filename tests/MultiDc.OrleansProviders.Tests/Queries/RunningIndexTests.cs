@@ -1,0 +1,75 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Hosting;
+using MultiDc.Grains;
+using MultiDc.OrleansProviders.Tests.Silos;
+using MultiDc.Ring;
+using static MultiDc.OrleansProviders.Tests.Support.Given;
+
+namespace MultiDc.OrleansProviders.Tests.Queries;
+
+/// <summary>Indexes in running silos, with MultiDc in memory.</summary>
+[Trait("Tier", "cluster")]
+public sealed class RunningIndexTests : QueryTests
+{
+    [Fact]
+    public async Task A_silo_builds_and_repairs_its_index_and_each_write_is_one_batch()
+    {
+        await WriteAsync(Old, "earlier", "ada");
+        var faults = new ClientFaults();
+        await using var app = await StartAsync(faults, "default");
+        var queries = app.Services.GetRequiredService<IGrainQueries>();
+        await queries.WaitForIndexAsync(ByCustomer).WaitAsync(TimeSpan.FromMinutes(2));
+        await WriteAsync(Old, "1", "ada");
+        await UntilAsync(async () => await CountAsync("m") == 0, app.Log.Warnings);
+
+        var steps = new ConcurrentQueue<string>();
+        faults.OnWrite = (_, operation) =>
+        {
+            if (operation is BatchOperation batch && batch.Key.Span.IndexOf("{purchase/1}"u8) >= 0)
+            {
+                steps.Enqueue(string.Join(' ', batch.Then.Select(Describe)));
+            }
+
+            return null;
+        };
+        var grain = app.Grains.GetGrain<IPurchaseGrain>("1");
+        await grain.SetAsync("ada", 1);
+        await grain.SetAsync("ada", 2);
+        await grain.SetAsync("bob");
+        Assert.Equal(["earlier"], await KeysOfAsync(queries.FindAsync(ByCustomer, "ada")));
+        await grain.ReadAsync();
+        await grain.SetAsync(null);
+        Assert.Equal(["+state +e -m", "+state", "+state -e +e", "+state -e -m"], steps);
+
+        await grain.SetAsync("ada");
+        await grain.ClearAsync();
+        Assert.Equal(1, await CountAsync("e"));
+        await app.StopAsync();
+        Assert.Null(await Keyspace.GetEntryAsync("shop/index/workers/by-customer.1"));
+
+        static string Describe(WriteOperation step)
+        {
+            var parts = System.Text.Encoding.UTF8.GetString(step.Key.Span).Split('/');
+            return (step is PutOperation ? "+" : "-") + (parts[1] == "state" ? "state" : parts[3]);
+        }
+    }
+
+    [Fact]
+    public async Task A_silo_does_not_start_with_an_index_in_a_range_keyspace()
+    {
+        await Store.Client.CreateKeyspaceAsync(new KeyspaceDescriptor("ranges", 1, default) { Partitioning = Partitioning.Range });
+        var failure = await Assert.ThrowsAnyAsync<Exception>(() => StartAsync(new(), "ranges"));
+        Assert.Contains("needs a keyspace whose keys are distributed by hash", failure.ToString());
+    }
+
+    private Task<AppHost> StartAsync(ClientFaults faults, string keyspace) => AppHost.StartAsync(builder =>
+    {
+        builder.Services.AddSingleton(Store.CreateClient(faults));
+        builder.UseOrleans(silo => silo.UseLocalhostClustering().AddMultiDcGrainIndex(ByCustomer)
+            .AddMultiDcGrainStorageAsDefault(options =>
+            {
+                options.Application = "shop";
+                options.Keyspace = keyspace;
+            }));
+    });
+}
