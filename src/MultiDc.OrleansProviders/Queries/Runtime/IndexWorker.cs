@@ -194,7 +194,7 @@ internal sealed partial class IndexWorker(IndexDefinition index, KeyspaceShards 
     private async Task PauseAsync(TimeSpan pause, CancellationToken stop) =>
         await Task.Delay(pause, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-    [LoggerMessage(6343, LogLevel.Debug, "The upkeep of index {Index} will be retried: {Reason}")]
+    [LoggerMessage(6346, LogLevel.Debug, "The upkeep of index {Index} will be retried: {Reason}")]
     private static partial void LogRetrying(ILogger logger, string index, string reason);
 
     [LoggerMessage(6344, LogLevel.Warning,
