@@ -39,6 +39,8 @@
     href: develop/global-grains.md
   - name: Cached reads
     href: develop/cached-reads.md
+  - name: Queries
+    href: develop/queries.md
   - name: Streams
     href: develop/streams.md
   - name: Migrate from Redis or ADO.NET

@@ -89,6 +89,9 @@ public sealed class ClusterTests(SharedCluster shared) : IClassFixture<SharedClu
     public Task An_own_host_connects_as_a_user_with_rights_on_one_prefix() => PageClusterExamples.OwnHostAsync(cluster);
 
     [Fact]
+    public Task An_application_finds_the_grains_of_all_its_clusters() => Queries.QueriesPage.RunInThreeDatacentersAsync(cluster);
+
+    [Fact]
     public Task Batches_over_several_shards_end_as_in_memory() => BatchesOverShards.TryAsync(cluster.Client);
 
     [Theory]

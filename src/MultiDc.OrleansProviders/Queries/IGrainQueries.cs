@@ -45,6 +45,7 @@ public interface IGrainQueries
     /// Finds the grains whose indexed value is in a range, ordered by that value. Strings are compared as UTF-8, and only their first 100
     /// bytes determine the order of the results.
     /// </summary>
+    /// <remarks>To omit a bound of a value type, declare the index with the nullable type, such as <c>decimal?</c>.</remarks>
     /// <param name="index">An index that this silo has added.</param>
     /// <param name="from">The smallest value to include. Null for no lower bound.</param>
     /// <param name="before">The smallest value to exclude. Null for no upper bound.</param>

@@ -27,6 +27,10 @@ public sealed partial class CodeBlockTests
         "tests/MultiDc.OrleansProviders.Tests/Silos/Page.cs",
         "tests/MultiDc.OrleansStreams.Tests/Manual/StreamsPage.cs",
         "tests/MultiDc.TestingHost.Tests/PageExamples.cs",
+        "tests/MultiDc.TestingHost.Tests/Queries/Emails.cs",
+        "tests/MultiDc.TestingHost.Tests/Queries/Orders.cs",
+        "tests/MultiDc.TestingHost.Tests/Queries/QueriesPage.cs",
+        "tests/MultiDc.TestingHost.Tests/Queries/QueriesPageTests.cs",
         "tests/MultiDc.TestingHost.Tests/SeveralShardsTests.cs",
         "tests/MultiDc.OrleansStreams.Tests/Operations/TestingHostTests.cs",
         "tests/MultiDc.Web.Tests/ApplicationTests.cs",
@@ -36,7 +40,7 @@ public sealed partial class CodeBlockTests
     public void Every_block_of_code_is_compiled_word_for_word()
     {
         var shown = Blocks().Distinct().ToArray();
-        Assert.InRange(shown.Length, 8, 100);
+        Assert.InRange(shown.Length, 8, 200);
         var compiled = Sources.SelectMany(static path => Region().Matches(Repository.Read(path)))
             .Select(static m => Unindented(m.Groups[1].Value)).ToArray();
         foreach (var block in shown)
