@@ -72,6 +72,9 @@ internal readonly record struct ReleaseGate(int FirstProtocol)
     /// <summary>Earlier silos accept neither a paced connection, nor a frame in pieces.</summary>
     public static ReleaseGate BulkLanes => new(6);
 
+    /// <summary>Earlier silos do not know the call that fetches a replica's watch history.</summary>
+    public static ReleaseGate HistoryFetches => new(6);
+
     /// <summary>Earlier silos take forwarded Raft frames only one by one.</summary>
     public static ReleaseGate ForwardedParcels => new(6);
 

@@ -1,5 +1,6 @@
 using System.Text;
 using MultiDc.Grains;
+using MultiDc.Server.Serving;
 using MultiDc.TestingHost.Cluster;
 
 namespace MultiDc.TestingHost;
@@ -10,11 +11,14 @@ public sealed partial class MultiDcTestCluster
     /// <summary>How long a test waits for what must come; only a failure takes this long.</summary>
     internal static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
-    /// <summary>Waits until every replica runs and follows a leader. All silos must be up, and no datacenter cut off.</summary>
+    /// <summary>
+    /// Waits until every replica runs, follows a leader and has fetched its watch history. All silos must be up, and no datacenter cut off.
+    /// </summary>
     /// <returns>The replicas.</returns>
     /// <exception cref="TimeoutException">That did not happen within two minutes. The message ends with the log.</exception>
     public Task<IReadOnlyList<ReplicaStatus>> WaitUntilAllRunAsync() => WaitForReplicasAsync(
-        "all replicas run and have a leader", static all => all.All(static r => r is { State: "running", Leader: not null }));
+        "all replicas run and have a leader",
+        static all => all.All(static r => r is { State: "running", Leader: not null } && !StatusRequests.IsFetchingHistory(r)));
 
     /// <summary>Finds the datacenter that leads the shard of a key. Its loss is the one that callers notice.</summary>
     /// <exception cref="ArgumentException">The keyspace does not exist, or has registers.</exception>

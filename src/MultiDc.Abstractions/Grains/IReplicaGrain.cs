@@ -442,4 +442,8 @@ public sealed record ReplicaStatus(
     /// <summary>Null if its silo knows of no slow silo and no link at risk, and up to release 0.5.0.</summary>
     [Id(15)]
     internal SiloHealth? Health { get; init; }
+
+    /// <summary>True during the first 30 seconds in which it fetches its watch history from other replicas.</summary>
+    [Id(16)]
+    internal bool IsFetchingHistory { get; init; }
 }

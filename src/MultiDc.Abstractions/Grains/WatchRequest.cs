@@ -64,6 +64,10 @@ public sealed record WatchReply(
     /// <summary>With a rejection: the shard was split, and the watch has got all its changes.</summary>
     [Id(5)]
     internal bool IsDrained { get; init; }
+
+    /// <summary>With a rejection: the replica lacks the requested changes, but may soon get them from another one.</summary>
+    [Id(6)]
+    internal bool IsFetchingHistory { get; init; }
 }
 
 /// <summary>All changes of one revision that match the watch.</summary>

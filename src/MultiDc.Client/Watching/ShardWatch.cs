@@ -91,6 +91,13 @@ internal sealed class ShardWatch
                 forgotten.Clear();
             }
 
+            // The replica may get the changes from one that this client cannot reach.
+            if (reply.IsFetchingHistory)
+            {
+                forgottenAt = context.Time.GetTimestamp();
+                isLastRound = false;
+            }
+
             isLastRound &= forgotten.Count > 0;
             ThrowIfHopeless(reply, returnedUpTo);
             if (!choice.MoveNext(forgotten.Keys))

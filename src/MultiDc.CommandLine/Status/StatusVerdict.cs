@@ -40,7 +40,12 @@ internal sealed record StatusVerdict(IReadOnlyList<string> Reasons, IReadOnlyLis
             .. SlowSilos.DescribeHung(replicas), .. DescribeMissing(ring, replicas), .. DescribeAcceptors(ring, replicas),
             .. DescribeLeaders(shards), .. LinkProblem.Describe(LinksAtRisk.Find(replicas)),
         ];
-        string[] late = [.. Describe(behind.Union(FindLeftOut(shards)), "has not caught up", "have not caught up")];
+        var fetching = replicas.Where(static one => one.IsFetchingHistory);
+        string[] late =
+        [
+            .. Describe(behind.Union(FindLeftOut(shards)), "has not caught up", "have not caught up"),
+            .. Describe(fetching, "is fetching its watch history", "are fetching their watch history"),
+        ];
         string[] reasons = [.. wrong, .. late];
         var slow = SlowSilos.Find(replicas);
         if (reasons.Length > 0)

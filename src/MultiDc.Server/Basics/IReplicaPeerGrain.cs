@@ -25,6 +25,12 @@ internal interface IReplicaPeerGrain : IGrainWithStringKey
     Task<SnapshotChunkReply> DeliverChunkAsync(SnapshotChunk chunk, SiloCredential credential);
 
     /// <summary>
+    /// Returns a page of the watch history. Null if this replica cannot answer yet. Only with <see cref="ReleaseGate.HistoryFetches"/>.
+    /// </summary>
+    [AlwaysInterleave, Alias("GetOlderChanges")]
+    Task<OlderChanges?> GetOlderChangesAsync(OlderChangesRequest request, SiloCredential credential);
+
+    /// <summary>
     /// Returns the read index, if this replica is the leader and a majority confirms that after this call has arrived (dissertation §6.4).
     /// </summary>
     /// <param name="timeout">The time limit.</param>

@@ -107,6 +107,8 @@ internal sealed class ReplicaMetrics : IDisposable
         Stops = meter.CreateCounter<long>("multidc.replica.stops", "{replica}",
             "Replica processing loops that stopped, by reason. Alert on any 'Broken'.");
         WatchHistoryBytes = meter.CreateUpDownCounter<long>("multidc.watch.history.size", "By", "Recent changes that replicas of this silo keep in memory for watches.");
+        WatchHistoryFetches = meter.CreateCounter<long>("multidc.watch.history.fetches", "{fetch}",
+            "Fetches of watch history from other replicas, by outcome. 'abandoned' means that a replica did not answer.");
         WatchersWaiting = meter.CreateUpDownCounter<long>("multidc.watch.waiting", "{watcher}", "Watchers that wait at replicas of this silo for a change.");
         WatchesRefused = meter.CreateCounter<long>("multidc.watch.refused", "{request}",
             "Watch requests rejected, by reason. 'compacted' means that the requested changes are no longer retained.");
@@ -207,6 +209,8 @@ internal sealed class ReplicaMetrics : IDisposable
     public Counter<long> Stops { get; }
 
     public UpDownCounter<long> WatchHistoryBytes { get; }
+
+    public Counter<long> WatchHistoryFetches { get; }
 
     public UpDownCounter<long> WatchersWaiting { get; }
 

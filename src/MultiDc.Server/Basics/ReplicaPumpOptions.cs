@@ -50,6 +50,9 @@ internal sealed record ReplicaPumpOptions
     /// <summary>How many bytes of recent changes travel with a snapshot, for watches. Default: none.</summary>
     public int SnapshotHistoryBytes { get; init; }
 
+    /// <summary>About how many bytes of watch history another replica fetches at a time. Default: 256 KiB.</summary>
+    public int HistoryPageBytes { get; init; } = 256 * 1024;
+
     /// <summary>
     /// The greatest part of a snapshot that may be sent and not answered yet, in chunks. Default: 16, which is 4 MiB: 160 MB/s at a round
     /// trip of 25 ms.

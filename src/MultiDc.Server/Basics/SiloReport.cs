@@ -54,6 +54,9 @@ internal enum GroupPart
 
     /// <summary>It answers as an acceptor of registers. It has no other part then.</summary>
     Acceptor = 32,
+
+    /// <summary>It is fetching its watch history, so the others should not be stopped yet. Since release 0.6.0.</summary>
+    FetchesHistory = 64,
 }
 
 /// <summary>What a silo tells about itself.</summary>

@@ -66,10 +66,21 @@ internal sealed class StopSafety(SiloReadiness readiness, SystemWatch watch, IDa
             .. picture.Shards.Where(shard => IsIn(shard, datacenter) && !shard.GoesOnWithout(datacenter) && !IsWhole(shard))
                 .Select(static shard => shard.Name),
         ];
-        return endangered.Length == 0 ? null
-            : $"replicas of {string.Join(", ", endangered.Take(NamedShards))}{(endangered.Length > NamedShards ? " and others" : "")} are "
-                + $"down, unreachable or behind, so all silos of {datacenter} are needed";
+        if (endangered.Length > 0)
+        {
+            return $"replicas of {Name(endangered)} are down, unreachable or behind, so all silos of {datacenter} are needed";
+        }
+
+        string[] fetching =
+        [
+            .. picture.Shards.Where(shard => shard.Replicas.Any(static one => one.Is(GroupPart.FetchesHistory)) && IsIn(shard, datacenter))
+                .Select(static shard => shard.Name),
+        ];
+        return fetching.Length == 0 ? null : $"replicas of {Name(fetching)} are fetching their watch history";
     }
+
+    private static string Name(string[] shards) =>
+        string.Join(", ", shards.Take(NamedShards)) + (shards.Length > NamedShards ? " and others" : "");
 
     private static bool IsIn(ShardPicture shard, DatacenterId datacenter) => shard.Keyspace is not { } keyspace
         || keyspace.Datacenters.Contains(datacenter) || shard.Replicas.Any(replica => replica.Datacenter == datacenter);

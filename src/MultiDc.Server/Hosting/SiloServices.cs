@@ -157,6 +157,7 @@ internal static class SiloServices
             .AddSingleton<HealthClient>()
             .AddSingleton<PingTargets>()
             .AddHostedService<SiloProber>()
+            .AddSingleton<IHistoryCalls, GrainHistoryCalls>()
             .AddSingleton<PumpResources>()
             .AddSingleton<ReplicaPumpFactory>()
             .AddHostedService<LostDatacenters>();

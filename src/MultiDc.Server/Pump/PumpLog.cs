@@ -49,6 +49,15 @@ internal static partial class PumpLog
     [LoggerMessage(1782, LogLevel.Information, "Replica {Replica} could not read its backlog, and tries again: {Reason}")]
     public static partial void BacklogUnavailable(ILogger logger, ReplicaAddress replica, string reason);
 
+    [LoggerMessage(1783, LogLevel.Debug, "Replica {Replica} has the watch history after revision {After}. Its fetch ended as {Outcome}")]
+    public static partial void HistoryFetched(ILogger logger, ReplicaAddress replica, Revision after, FetchOutcome outcome);
+
+    [LoggerMessage(1784, LogLevel.Debug, "Replica {Replica} did not get watch history from {Peer}: {Reason}")]
+    public static partial void HistoryNotSent(ILogger logger, ReplicaAddress replica, ReplicaPlace peer, string reason);
+
+    [LoggerMessage(1785, LogLevel.Warning, "Replica {Replica} could not fetch its watch history, so old tokens cannot resume there")]
+    public static partial void HistoryFetchFailed(ILogger logger, ReplicaAddress replica, Exception exception);
+
     [LoggerMessage(1014, LogLevel.Warning, "Replica {Replica} slows writes to {BytesPerSecond} bytes a second, so that {To} can catch up")]
     public static partial void Slowing(ILogger logger, ReplicaAddress replica, long bytesPerSecond, string to);
 

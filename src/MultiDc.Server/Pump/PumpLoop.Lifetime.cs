@@ -16,7 +16,7 @@ internal sealed partial class PumpLoop
         try
         {
             await stateMachine.LoadAsync();
-            setup.History.BeginAt(storage.State.Applied);
+            HistoryFetcher.BeginAt(storage.State.Applied);
             Split.Publish(stateMachine.Split, setup.History);
             await Size.OpenAsync();
             ExpectTicks();

@@ -48,7 +48,7 @@ internal sealed partial class PumpLoop
         {
             await stateMachine.LoadAsync();
             proposals.ForgetUpTo(installed.LastIncluded.Index);
-            setup.History.BeginAt(storage.State.Applied, Arrivals.ChangesOf(installed));
+            HistoryFetcher.BeginAt(storage.State.Applied, Arrivals.ChangesOf(installed));
             Split.Publish(stateMachine.Split, setup.History);
             Size.Reset(Arrivals.Size);
             PumpLog.SnapshotInstalled(setup.Logger, setup.Sender.Address, installed.LastIncluded);

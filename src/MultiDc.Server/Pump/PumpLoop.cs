@@ -75,6 +75,7 @@ internal sealed partial class PumpLoop
         stamp = new(setup.Stamps, setup.Sender.OpeningId, storage);
         Probes = new(setup, Node, turns);
         Status = new(setup, Node);
+        HistoryFetcher = new(setup, Node, Status, background, stopping.Token);
         CatchUps = new(
             setup, Node, Fitness, Size, Status, backlog.BytesAfter, () => new(Node.LogStart, backlog.MaxBytes, backlog.Fullness));
         refillStreams = new(setup, Node, refills, turns, background, stopping.Token) { CatchUps = CatchUps };
@@ -90,6 +91,8 @@ internal sealed partial class PumpLoop
     public LogBudget.Share Memory { get; }
 
     public PublishedStatus Status { get; }
+
+    public HistoryFetcher HistoryFetcher { get; }
 
     public PumpTicks Ticks { get; }
 

@@ -55,6 +55,9 @@ internal sealed partial class ReplicaPump : IAsyncDisposable
     /// <summary>The recent changes of the state, for watches.</summary>
     public ChangeHistory History => setup.History;
 
+    /// <inheritdoc cref="Pump.HistoryFetcher"/>
+    public HistoryFetcher HistoryFetcher => loop.HistoryFetcher;
+
     /// <summary>True if the node waits for an input. Then the pump takes no ticks either, so that an idle group costs nothing.</summary>
     public bool IsQuiesced => Status.IsQuiesced;
 

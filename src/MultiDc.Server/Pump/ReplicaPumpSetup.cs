@@ -56,6 +56,12 @@ internal sealed record ReplicaPumpSetup
     /// <summary>The recent changes of the state, for watches.</summary>
     public ChangeHistory History { get; init; } = new();
 
+    /// <summary>Null: the replica does not fetch its older history from others.</summary>
+    public IHistoryCalls? HistoryCalls { get; init; }
+
+    /// <summary>The revision after which the shard's log began.</summary>
+    public Revision FirstRevision { get; init; }
+
     /// <summary>Null: the replica neither saves nor counts its size, and has no quota.</summary>
     public SizeSetup? Sizes { get; init; }
 

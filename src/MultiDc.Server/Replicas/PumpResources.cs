@@ -10,7 +10,7 @@ namespace MultiDc.Server.Replicas;
 internal sealed record PumpResources(
     PumpScheduler Scheduler, ITickSource Ticks, IRaftTransport Transport, LogBudget Log, HistoryBudget History, RefillBudget Refills,
     RefillRate RefillRate, ISuspicions Suspicions, LocalStamps Stamps, SiloProbes Probes, SiloJournal Journal, SystemShards Shards,
-    BacklogBudget Backlogs, BacklogWindow BacklogWindow, SiloLoad Load)
+    BacklogBudget Backlogs, BacklogWindow BacklogWindow, SiloLoad Load, IHistoryCalls HistoryCalls)
 {
     public QuickestStores Quickest { get; } = new();
 

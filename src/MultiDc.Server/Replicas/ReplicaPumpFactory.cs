@@ -112,6 +112,8 @@ internal sealed class ReplicaPumpFactory(
                 },
                 shared.History,
                 metrics),
+            HistoryCalls = Names.IsAcceptor(address.Shard.Keyspace) ? null : shared.HistoryCalls,
+            FirstRevision = new(opened.Descriptor.FirstIndex),
             Heard = (message, termAtMatch) =>
             {
                 if (members.PlaceOf(message.From) is { } from)

@@ -178,7 +178,7 @@ internal sealed partial class RunningReplica(
         var part = Names.IsAcceptor(own.Shard.Keyspace) ? (leads && isAcceptor ? GroupPart.Acceptor : 0)
             : (leads ? GroupPart.Leader : 0) | (group.Voters.Contains(self.Id) ? GroupPart.Voter : 0)
             | (group.OutgoingVoters.Contains(self.Id) ? GroupPart.FormerVoter : 0) | (group.IsWitness(self.Id) ? GroupPart.Witness : 0)
-            | (status.Leader is not null ? GroupPart.HasLeader : 0);
+            | (status.Leader is not null ? GroupPart.HasLeader : 0) | (pump.HistoryFetcher.IsAwaited ? GroupPart.FetchesHistory : 0);
         return new(
             own.Shard.Keyspace, own.Shard.Number, own.Ordinal, part, status.Term.Value, status.Commit.Value, status.Applied.Value,
             leads ? group.Voters.Length : 0, leads ? group.OutgoingVoters.Length : 0)
@@ -249,6 +249,10 @@ internal sealed partial class RunningReplica(
             return new(false, chunk.Number);
         }
     }
+
+    /// <summary>Returns a page of the watch history. A stranger gets none, because it may belong to another system.</summary>
+    public async Task<OlderChanges?> GetOlderChangesAsync(OlderChangesRequest request) =>
+        await IsStrangerAsync(request.Frame) ? null : pump.HistoryFetcher.Answer(request);
 
     /// <summary>
     /// Answers <see cref="ReplicaPeers.GetReadIndexAsync"/>. Null if the replica is not the leader, or could not confirm that in time.

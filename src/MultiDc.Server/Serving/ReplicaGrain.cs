@@ -306,6 +306,9 @@ internal sealed class ReplicaGrain(
     public Task<SnapshotChunkReply> DeliverChunkAsync(SnapshotChunk chunk, SiloCredential credential) =>
         lifecycle.Running is { } replica ? replica.TakeChunkAsync(chunk) : Task.FromResult(new SnapshotChunkReply(false));
 
+    public Task<OlderChanges?> GetOlderChangesAsync(OlderChangesRequest request, SiloCredential credential) =>
+        lifecycle.Running?.GetOlderChangesAsync(request) ?? Task.FromResult<OlderChanges?>(null);
+
     public Task<ArrivedPart?> GetArrivedAsync(SiloCredential credential) => Task.FromResult(lifecycle.Running?.Pump.Arrived);
 
     public Task<long?> GetSizeAsync(SiloCredential credential)

@@ -55,7 +55,7 @@ internal sealed class ReplicaWatches(ReplicaAddress address, ReplicaPump pump, S
     }
 
     private WatchReply Drain(WatchRequest request) => request.After is { } after && ReadOn(request, after) is var page && EndsWait(page)
-        ? new(page.Revisions, page.UpTo, page.CompactedTo, null)
+        ? ReplyOf(request, page)
         : new([], request.After ?? default, null, pump.Split.Refusal) { IsDrained = request.After is not null };
 
     private async Task<WatchReply> ServeAsync(WatchRequest request)
@@ -111,7 +111,18 @@ internal sealed class ReplicaWatches(ReplicaAddress address, ReplicaPump pump, S
         // The next replica may remember less. So the watcher gets what was found, or learns how far nothing has changed.
         return page.Revisions.Count == 0 && pump.DescribeWhyNoWatch() is { } stopped
             ? Refusal(request, RejectionReason.NotReady, stopped) with { UpTo = page.UpTo }
-            : new(page.Revisions, page.UpTo, page.CompactedTo, null);
+            : ReplyOf(request, page);
+    }
+
+    private WatchReply ReplyOf(WatchRequest request, HistoryPage page)
+    {
+        if (page.MayBeFetched)
+        {
+            var refusal = Refusal(request, RejectionReason.NotReady, "it is fetching its watch history from other replicas");
+            return refusal with { UpTo = page.UpTo, IsFetchingHistory = true };
+        }
+
+        return new(page.Revisions, page.UpTo, page.CompactedTo, null);
     }
 
     private async Task<HistoryPage> WaitAsync(WatchRequest request, Revision after, HistoryWaiter waiter)

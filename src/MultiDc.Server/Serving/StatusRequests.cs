@@ -10,6 +10,9 @@ namespace MultiDc.Server.Serving;
 internal sealed class StatusRequests(
     ReplicaLifecycle lifecycle, ILocalSiloDetails silo, MembershipTableRepair membership, HealthMonitor health, LinkProblems links)
 {
+    /// <summary>For the testing host, which cannot see the internal members of a status.</summary>
+    public static bool IsFetchingHistory(ReplicaStatus status) => status.IsFetchingHistory;
+
     public ReplicaStatus GetStatus()
     {
         var now = lifecycle.Running?.Pump.Status;
@@ -32,6 +35,7 @@ internal sealed class StatusRequests(
             Bytes = lifecycle.Running?.Pump.Size.Bytes,
             CatchUps = lifecycle.Running?.Pump.CatchUps,
             Health = DescribeHealth(),
+            IsFetchingHistory = lifecycle.Running?.Pump.HistoryFetcher.IsAwaited == true,
         };
     }
 

@@ -4,9 +4,9 @@ using MultiDc.Server.Basics;
 namespace MultiDc.Server.StateMachine;
 
 /// <summary>
-/// The recent changes of one replica's state, in memory, for watches. It begins when the replica is opened or installs a snapshot, and goes
-/// back as far as there is room. All replicas apply the same entries, so all report the same changes for the revisions that they remember.
-/// The pump adds changes, and watchers read from any thread.
+/// The recent changes of one replica's state, in memory, for watches. It goes back as far as there is room. All replicas apply the same
+/// entries, so all report the same changes for the revisions that they remember, and a replica that is opened or installs a snapshot can
+/// fetch the older changes from the others. The pump adds changes, and watchers read from any thread.
 /// </summary>
 internal sealed partial class ChangeHistory
 {
@@ -85,26 +85,20 @@ internal sealed partial class ChangeHistory
 
     /// <summary>
     /// Resets the history, because the state was read from the store or replaced by a snapshot. Of the changes that led to it, only
-    /// those that came with the snapshot are known.
+    /// those that came with the snapshot are known. <paramref name="fetchNumber"/> becomes the <see cref="RunningFetch"/>.
     /// </summary>
-    public void BeginAt(LogIndex applied, RecentChanges? recent = null)
+    public void BeginAt(LogIndex applied, RecentChanges? recent = null, int? fetchNumber = null)
     {
         lock (gate)
         {
             Remove(count);
+            runningFetch = fetchNumber;
             upTo = compactedTo = recent?.After ?? new(applied.Value);
             transactionsAfter = recent is { TellsTransactions: true } ? recent.After : new(applied.Value);
             deletesAfter = new(applied.Value);
             if (recent is not null)
             {
-                var changes = new List<Change>();
-                foreach (var each in recent.Revisions)
-                {
-                    changes.AddRange(each.Events.Select(told => Change.Of(each.Revision, told)));
-                    Change.Note(changes, each.Revision, each.Transaction);
-                }
-
-                AppendAll(changes, applied);
+                AppendAll(ChangesOf(recent), applied);
             }
         }
 
@@ -125,20 +119,7 @@ internal sealed partial class ChangeHistory
                 return null;
             }
 
-            var end = IndexAfter(new(last.Value));
-            var from = end;
-            for (var left = maxBytes; from > 0 && At(from - 1).ToldBytes <= left; from--)
-            {
-                left -= At(from - 1).ToldBytes;
-            }
-
-            var after = from > 0 ? At(from - 1).Revision : compactedTo;
-            from = IndexAfter(after);
-            var recent = Enumerable.Range(from, end - from).Select(index => At(index)).Where(static one => !one.IsDeleteOfAbsentKey);
-            return new(after, Group([.. recent], tellsTransactions: true))
-            {
-                TellsTransactions = after.Value >= transactionsAfter.Value,
-            };
+            return ReadBackFrom(new(last.Value), maxBytes);
         }
     }
 
@@ -180,6 +161,7 @@ internal sealed partial class ChangeHistory
         lock (gate)
         {
             compactedTo = count > 0 ? At(count - 1).Revision : compactedTo;
+            runningFetch = null;
             Remove(count);
         }
     }
@@ -198,7 +180,7 @@ internal sealed partial class ChangeHistory
             oldest = Math.Max(oldest, filter.OnlyDeletes ? deletesAfter.Value : 0);
             if (after.Value < oldest)
             {
-                return new([], after, true, new(oldest));
+                return new([], after, true, new(oldest)) { MayBeFetched = MayFetch(filter) };
             }
 
             if (after.Value >= upTo.Value)
@@ -262,9 +244,40 @@ internal sealed partial class ChangeHistory
         {
             Remove(count);
             (ring, compactedTo) = ([], upTo);
+            runningFetch = null;
         }
 
         budget?.Leave(this);
+    }
+
+    private static List<Change> ChangesOf(RecentChanges recent)
+    {
+        var changes = new List<Change>();
+        foreach (var each in recent.Revisions)
+        {
+            changes.AddRange(each.Events.Select(told => Change.Of(each.Revision, told)));
+            Change.Note(changes, each.Revision, each.Transaction);
+        }
+
+        return changes;
+    }
+
+    private RecentChanges ReadBackFrom(Revision last, int maxBytes)
+    {
+        var end = IndexAfter(last);
+        var from = end;
+        for (var left = maxBytes; from > 0 && At(from - 1).ToldBytes <= left; from--)
+        {
+            left -= At(from - 1).ToldBytes;
+        }
+
+        var after = from > 0 ? At(from - 1).Revision : compactedTo;
+        from = IndexAfter(after);
+        var recent = Enumerable.Range(from, end - from).Select(index => At(index)).Where(static one => !one.IsDeleteOfAbsentKey);
+        return new(after, Group([.. recent], tellsTransactions: true))
+        {
+            TellsTransactions = after.Value >= transactionsAfter.Value,
+        };
     }
 
     private static List<WatchedRevision> Group(List<Change> changes, bool tellsTransactions)
@@ -361,6 +374,7 @@ internal sealed partial class ChangeHistory
             }
 
             compactedTo = revision;
+            runningFetch = null;
         }
 
         Remove(evicted);
@@ -425,4 +439,8 @@ internal sealed record ChangeHistoryOptions
 /// <param name="CompactedTo">
 /// If not null, the request asked for changes that are no longer in memory: only those after this revision are.
 /// </param>
-internal readonly record struct HistoryPage(IReadOnlyList<WatchedRevision> Revisions, Revision UpTo, bool IsLast, Revision? CompactedTo);
+internal readonly record struct HistoryPage(IReadOnlyList<WatchedRevision> Revisions, Revision UpTo, bool IsLast, Revision? CompactedTo)
+{
+    /// <summary>With <see cref="CompactedTo"/>: true if a running fetch may still bring the requested changes.</summary>
+    public bool MayBeFetched { get; init; }
+}

@@ -177,6 +177,24 @@ public sealed class WatchTests : IDisposable
     }
 
     [Fact]
+    public async Task A_replica_that_fetches_its_history_is_waited_for_although_another_has_forgotten()
+    {
+        var fetchedAt = time.GetUtcNow() + TimeSpan.FromSeconds(25);
+        Answer((at, request) =>
+        {
+            if (at == A)
+            {
+                return time.GetUtcNow() < fetchedAt ? Refused(RejectionReason.NotReady) with { IsFetchingHistory = true } : Told(6, 6);
+            }
+
+            return at == B ? new([], request.After!.Value, new(50), null) : Refused(RejectionReason.Unavailable);
+        });
+        await using var batches = Watch(WatchStart.After(new Revision(5)));
+        var (batch, _) = await time.DriveAsync(() => Next(batches));
+        Assert.Equal(6UL, batch.Revision.Value);
+    }
+
+    [Fact]
     public async Task A_watch_that_is_sent_away_goes_on_where_that_replica_had_come_to()
     {
         Answer(static (at, request) => at == B ? Refused(RejectionReason.NotReady) with { UpTo = new(9) }

@@ -101,6 +101,9 @@ public sealed class StatusCommandTests
         Assert.Contains("does not follow its leader", Reason(With("orders/0@west", static one => one with { Term = 6 })));
         Assert.Contains("does not follow its leader", Reason(With("orders/0@west", static one => one with { Leader = null })));
         Assert.Contains("has not caught up", Reason(With("orders/0@west", static one => one with { AppliedIndex = 99 })));
+        Assert.Equal(
+            "1 replica is fetching its watch history: orders/0@west",
+            Reason(With("orders/0@west", static one => one with { IsFetchingHistory = true })));
         Assert.Equal("", Reason(With("orders/0@west", static one => one with { AppliedIndex = 0, Role = "Witness" })));
         Assert.StartsWith(
             "the ring has 2 leaders: multidc.ring/0@east, multidc.ring/0@west. If that lasts, their silos have founded different systems",

@@ -128,6 +128,7 @@ internal sealed class PumpGroup : IDisposable
                 ? asked.GetRemainingLeasesAsync()
                 : Task.FromException<System.Collections.Immutable.ImmutableArray<RemainingLease>>(new TimeoutException()),
             History = new(history, metrics: metrics),
+            HistoryCalls = replica.HistoryCalls,
             Sizes = replica.Sizes,
             Expiry = replica.Expiry,
         });
@@ -305,6 +306,8 @@ internal sealed class Replica(ReplicaAddress address, MemoryDisk disk)
     public SiloLoad? Load { get; set; }
 
     public SizeSetup? Sizes { get; set; }
+
+    public IHistoryCalls? HistoryCalls { get; set; }
 
     public ExpiryBudget? Expiry { get; set; } = new();
 

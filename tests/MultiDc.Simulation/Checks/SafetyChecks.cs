@@ -28,6 +28,7 @@ internal sealed class SafetyChecks : IDiskWitness
 
     public SafetyChecks(SimulatedWorld world)
     {
+        Histories = new(world);
         this.world = world;
         var violations = world.Violations;
         Committed = new(violations);
@@ -57,6 +58,8 @@ internal sealed class SafetyChecks : IDiskWitness
     public CommittedLog Committed { get; }
 
     public Backlogs Backlogs { get; }
+
+    public FetchedHistories Histories { get; }
 
     public FreshReads Reads { get; }
 

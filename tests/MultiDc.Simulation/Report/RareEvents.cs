@@ -185,6 +185,18 @@ internal enum RareEvent
 
     /// <summary>Two silos tried to found the same replica at once.</summary>
     FoundersCompeted,
+
+    /// <summary>A replica got older changes of its watch history from another one.</summary>
+    HistoryFetched,
+
+    /// <summary>A page of watch history arrived after an eviction or a snapshot.</summary>
+    HistoryPageOutdated,
+
+    /// <summary>A watcher asked a replica for changes that it was still fetching.</summary>
+    WatchMetFetch,
+
+    /// <summary>A watch history with changes outlived a restart of each replica in turn.</summary>
+    HistorySurvivedRollingRestart,
 }
 
 /// <summary>Counts them.</summary>

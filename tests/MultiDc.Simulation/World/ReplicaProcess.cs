@@ -260,8 +260,17 @@ internal sealed class ReplicaProcess : IOccurrence, ITickSource
         }
 
         var page = pump.History.Read(filter, revision, pageBytes);
-        return new(page.Revisions, page.UpTo, page.CompactedTo, null);
+        world.RareEvents.HitIf(page.MayBeFetched, RareEvent.WatchMetFetch);
+        return page.MayBeFetched ? null : new(page.Revisions, page.UpTo, page.CompactedTo, null);
     }
+
+    /// <summary>What a replica's grain answers to a request for watch history.</summary>
+    public OlderChanges? GetOlderChanges(SimulatedReplica from, OlderChangesRequest request) =>
+        Pump is null || IsStranger(from, request.Frame) ? null : Pump.HistoryFetcher.Answer(request);
+
+    /// <summary>Counts the answers that arrive after the history has moved on.</summary>
+    public void NoteHistoryAnswer(OlderChangesRequest request, OlderChanges? changes) =>
+        world.RareEvents.HitIf(changes?.Page is not null && Pump?.History.CompactedTo != request.UpTo, RareEvent.HistoryPageOutdated);
 
     /// <summary>Says something to another replica, beside Raft.</summary>
     public void Tell(SimulatedReplica to, Parcel parcel) => world.Network.Send(Replica.Number, to.Number, parcel);
@@ -352,6 +361,7 @@ internal sealed class ReplicaProcess : IOccurrence, ITickSource
                     Seated?.Hear(message, termAtMatch);
                 },
                 History = new(new() { MaxBytes = world.Plan.Coordination?.HistoryBytes ?? new ChangeHistoryOptions().MaxBytes }),
+                HistoryCalls = world.Plan.FetchesHistory ? new ProcessHistoryCalls(world, this) : null,
                 AskAboutLeases = AskAboutLeasesAsync,
             });
             Pump.Start(scheduler, this);
@@ -404,6 +414,7 @@ internal sealed class ReplicaProcess : IOccurrence, ITickSource
         if (!Pump.Completion.IsCompleted)
         {
             world.Checks.Observe(this);
+            world.Checks.Histories.Observe(this);
         }
         else if (!stopHandled)
         {
@@ -468,6 +479,9 @@ internal sealed class ReplicaSighting
     public ulong ComparedTo { get; set; }
 
     public bool WasSeen { get; set; }
+
+    /// <summary>The revision after which its watch history began.</summary>
+    public Revision HistoryAfter { get; set; }
 
     /// <summary>Up to where each follower's log was known, and in which term and configuration.</summary>
     public SortedDictionary<ReplicaId, LogIndex> Matches { get; } = [];

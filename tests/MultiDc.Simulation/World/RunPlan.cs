@@ -91,6 +91,11 @@ internal sealed record RunPlan
     public const ulong LastSeedWithoutLateFounders = 500_000_000_000;
 
     /// <summary>
+    /// In the 100,000,000,000 seeds after this one, replicas fetch their watch history, and the run ends with a rolling restart.
+    /// </summary>
+    public const ulong LastSeedWithoutHistoryFetches = 700_000_000_000;
+
+    /// <summary>
     /// Most seeds after this one compact, apply and send snapshots as silos do. After <see cref="LastSeedOfTests"/>, only odd ones do.
     /// </summary>
     public const ulong LastSeedWithoutSiloOptions = 1_798_000_000_000;
@@ -205,9 +210,17 @@ internal sealed record RunPlan
             return plan.WithLateFounders(MovesPlan.Draw(random.Branch(9)));
         }
 
+        if (plan.FetchesHistory)
+        {
+            return plan.WithHistoryFetches(random.Branch(70));
+        }
+
         var hasMoves = seed is > LastSeedWithoutMoves and <= LastSeedOfMoves || (seed > LastSeedOfTests && random.Branch(10).OneIn(3));
         return hasMoves ? plan.WithMoves(MovesPlan.Draw(random.Branch(9))) : plan;
     }
+
+    /// <summary>Whether replicas fetch their older watch history from each other.</summary>
+    public bool FetchesHistory => Seed is > LastSeedWithoutHistoryFetches and <= LastSeedWithoutHistoryFetches + 100_000_000_000;
 
     /// <summary>Whether changes of members may concern all voters at once.</summary>
     public bool ChangesAllVoters => Seed > LastSeedOfTests;
@@ -260,6 +273,17 @@ internal sealed record RunPlan
         Node = Node with { MaxUncommittedBytes = Node.MaxAppendBytes == 1 ? 1_500 : Node.MaxUncommittedBytes },
     };
 
+    private RunPlan WithHistoryFetches(RunRandom random)
+    {
+        var plan = this with
+        {
+            Pump = Pump with { HistoryPageBytes = random.PickOf(1_000, 10_000, 262_144) },
+            UsesFollowers = random.OneIn(2),
+        };
+        plan = random.OneIn(2) ? plan.WithSiloOptions(random.Branch(1)) : plan;
+        return random.OneIn(3) ? plan.WithMoves(MovesPlan.Draw(random.Branch(2))) : plan;
+    }
+
     // Only the beginning of a group differs from the other runs with moves.
     private RunPlan WithLateFounders(MovesPlan moves) => WithMoves(moves with { HasLateFounders = true }) with
     {
@@ -283,6 +307,7 @@ internal sealed record RunPlan
         $"group: {Shape}",
         $"membership: {Membership}",
         $"backlog: {Backlog?.ToString() ?? "none"}, pages of {Pump.BacklogPageBytes} B",
+        $"watch history: {(FetchesHistory ? $"fetched in pages of {Pump.HistoryPageBytes} B" : "not fetched")}",
         $"moves: {Moves?.ToString() ?? "none"}",
         $"tick {Tick.TotalMilliseconds:0} ms, election {Node.ElectionTimeoutTicks} ticks, heartbeat {Node.HeartbeatTicks} ticks, clock drift up to {MaxDriftPpm} ppm, "
             + $"{(Node.Lease is { } lease ? $"leases with {lease.MaxDriftPpm} ppm, margin {lease.MarginNanoseconds / 1e6:0} ms, window {lease.ClockWindowNanoseconds / 1e9:0} s" : "no leases")}, "

@@ -74,6 +74,11 @@ internal sealed class SimulationRun(ulong seed, TextWriter? conversation = null)
         if (world.Coordination is { } coordination)
         {
             LetLeasesEnd(world, coordination.Plan.Ttl);
+            if (world.Plan.FetchesHistory)
+            {
+                RestartInTurn(world);
+            }
+
             var leader = world.Leader!;
             coordination.Watchers.ToList().ForEach(watcher => watcher.Finish(leader));
         }
@@ -83,6 +88,7 @@ internal sealed class SimulationRun(ulong seed, TextWriter? conversation = null)
         var model = DumbStateMachine.Of(world.Checks.Committed);
         ExactlyOnce.Check(world, model);
         WatchHistories.Check(world, model);
+        world.Checks.Histories.Check(model);
         FencedWrites.Check(world);
         world.Checks.Leases.Check(model);
         ToldChanges.Check(world, model);
@@ -188,6 +194,54 @@ internal sealed class SimulationRun(ulong seed, TextWriter? conversation = null)
                 Step(world);
             }
         }
+    }
+
+    // A restarted replica must get back as much history as the others have, unless it has no room.
+    private static void RestartInTurn(SimulatedWorld world)
+    {
+        LetFetchesEnd(world);
+        var group = world.Leader!.Pump!.Node.Configuration;
+        SimulatedReplica[] full =
+            [.. group.Members.Where(member => !group.IsWitness(member)).Select(world.ReplicaWith).Where(static one => !one.IsLost)];
+        if (full.Length < 2)
+        {
+            return;
+        }
+
+        foreach (var replica in full)
+        {
+            var oldest = full.Where(other => other != replica).Min(static other => other.Process!.Pump!.History.CompactedTo.Value);
+            world.Conversation.Tell($"{replica} is restarted in its turn");
+            replica.KillProcesses();
+            world.StartIfDown(replica);
+            LetFetchesEnd(world);
+            var history = replica.Process!.Pump!.History;
+            if (history.CompactedTo.Value > oldest && history.Bytes < world.Plan.Coordination!.HistoryBytes / 4)
+            {
+                world.Violations.Report(
+                    nameof(FetchedHistories), $"{replica} has the changes after {history.CompactedTo}, and another one after {oldest}");
+            }
+        }
+
+        world.RareEvents.HitIf(full.All(static one => one.Process!.Pump!.History.Bytes > 0), RareEvent.HistorySurvivedRollingRestart);
+    }
+
+    private static void LetFetchesEnd(SimulatedWorld world)
+    {
+        var patience = 40 * world.Plan.ElectionTimeout + TimeSpan.FromSeconds(60);
+        Converge(world, patience);
+        var until = world.Events.Now + LongestSafetyPhase;
+        while (world.Replicas.FirstOrDefault(static replica => replica.Process?.Pump?.History.RunningFetch is not null) is { } fetching)
+        {
+            if (world.Events.Now > until)
+            {
+                world.Violations.Report(nameof(FetchedHistories), $"{fetching} never stops fetching its watch history");
+            }
+
+            Step(world);
+        }
+
+        Converge(world, patience);
     }
 
     private static void LetBacklogsGo(SimulatedWorld world)

@@ -28,6 +28,9 @@ internal sealed record Pictures
     /// <summary>Replicas that do not run.</summary>
     public string[] Stopped { get; init; } = [];
 
+    /// <summary>The datacenter whose replicas are fetching their watch history.</summary>
+    public string? Fetching { get; init; }
+
     /// <summary>Where the leaders are. Null: there are none.</summary>
     public string? Leader { get; init; } = "dc1";
 
@@ -83,7 +86,8 @@ internal sealed record Pictures
                     yield return new(
                         keyspace.Group, shard, place.Ordinal,
                         GroupPart.Voter | (Leader is null ? 0 : GroupPart.HasLeader) | (
-                            leads ? GroupPart.Leader : 0) | (isWitness ? GroupPart.Witness : 0),
+                            leads ? GroupPart.Leader : 0) | (isWitness ? GroupPart.Witness : 0)
+                            | (datacenter.Value == Fetching ? GroupPart.FetchesHistory : 0),
                         7, Commit, leads ? Commit : Commit - 2, leads ? keyspace.Places.Length : 0, 0) { Bytes = leads ? 4096 : null };
                 }
             }

@@ -29,6 +29,10 @@ public sealed class StopSafetyTests
         Assert.NotNull(StopSafety.FindObstacle(new Pictures().Take().After(new Pictures().Take()), Dc1));
     }
 
+    [Fact]
+    public void None_may_while_a_replica_fetches_its_watch_history() =>
+        Assert.EndsWith("orders/0, orders/1 are fetching their watch history", Obstacle(new() { Fetching = "dc2" }));
+
     /// <summary>Otherwise no node could ever be drained.</summary>
     [Fact]
     public void A_shard_that_always_needs_this_datacenter_must_only_be_whole()
