@@ -3,7 +3,7 @@ using System.Text;
 
 namespace MultiDc.OrleansProviders.Queries.Core;
 
-/// <summary>A cursor is <c>1.</c> and the last returned key in Base64url, without the application's name. Applications store them.</summary>
+/// <summary>A cursor is <c>1.</c> and the last returned key in Base64url, without the application's name. Users store them.</summary>
 internal static class Cursors
 {
     private const string Version = "1.";

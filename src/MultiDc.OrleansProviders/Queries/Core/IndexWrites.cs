@@ -6,7 +6,7 @@ namespace MultiDc.OrleansProviders.Queries.Core;
 
 /// <summary>What a writer knows about the entry of the state that it replaces.</summary>
 /// <param name="Entry">The entry that this state must have. Null if there is none, or if it is not known.</param>
-/// <param name="IsStored">True if the entry was written with that state, or the state is absent. Otherwise the grain may have a mark.</param>
+/// <param name="IsStored">True if the entry was written with that state, or the state is absent. Otherwise there may be a mark.</param>
 internal readonly record struct FormerEntry(string? Entry, bool IsStored);
 
 /// <summary>Decides which steps keep an index correct.</summary>

@@ -21,6 +21,6 @@ internal static class TrackerRules
     public static bool IsUsable(ShardPage page, TrackedIndex index, ShardPage first) =>
         Find(page, index) is { IsComplete: true } tracker && tracker == Find(first, index);
 
-    /// <summary>A repair between the two reads could have replaced a mark with an entry, so the entries must not be the older ones.</summary>
+    /// <summary>A repair between the two reads could have replaced a mark with an entry, so the entries must not be older.</summary>
     public static bool FollowsMarks(ShardPage entries, ShardPage lastMarks) => entries.Revision.Value >= lastMarks.Revision.Value;
 }

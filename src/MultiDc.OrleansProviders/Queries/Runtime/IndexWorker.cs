@@ -14,7 +14,8 @@ namespace MultiDc.OrleansProviders.Queries.Runtime;
 /// <param name="self">This silo.</param>
 /// <param name="time">The clock.</param>
 /// <param name="logger">The log.</param>
-internal sealed partial class IndexWorker(IndexDefinition index, KeyspaceShards shards, WorkerRecord self, TimeProvider time, ILogger logger)
+internal sealed partial class IndexWorker(
+    IndexDefinition index, KeyspaceShards shards, WorkerRecord self, TimeProvider time, ILogger logger)
 {
     public static readonly TimeSpan ClaimLife = TimeSpan.FromSeconds(10);
 
