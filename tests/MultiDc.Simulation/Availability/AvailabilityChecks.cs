@@ -57,10 +57,10 @@ internal sealed class AvailabilityChecks(AvailabilityWorld world, Application[] 
                 break;
             case Scenario.RecurringFault:
                 RequireNoGap();
-                RequireMoves("LeadersMoveOnce", 1);
+                RequireLeaders("LeadersMoveOnce", 1, MovesOf);
                 break;
             case Scenario.EqualSlowness or Scenario.RarePause:
-                RequireMoves("LeadersStay", 0);
+                RequireLeaders("LeadersStay", 0, ElectionsOf);
                 RequireLatency("PromptCalls", 0.9, plan.Scenario == Scenario.RarePause ? Prompt : PromptOnSlowDisks, plan.Start, plan.End);
                 break;
         }
@@ -121,11 +121,11 @@ internal sealed class AvailabilityChecks(AvailabilityWorld world, Application[] 
         }
     }
 
-    private void RequireMoves(string check, int most)
+    private void RequireLeaders(string check, int most, Func<ShardGroup, List<Election>> find)
     {
         foreach (var group in world.Groups)
         {
-            if (ElectionsOf(group) is var elections && elections.Count > most)
+            if (find(group) is var elections && elections.Count > most)
             {
                 world.Report(check, $"{group.Shard} had {elections.Count} new leaders: {string.Join(", ", elections.Take(4))}");
             }
@@ -145,6 +145,10 @@ internal sealed class AvailabilityChecks(AvailabilityWorld world, Application[] 
             }
         }
     }
+
+    // A leader that was cut off may have the only complete log, and then wins again. That is a new term, but no move.
+    private List<Election> MovesOf(ShardGroup group) => ElectionsOf(group).FindAll(
+        election => group.Elections.FindLast(earlier => earlier.Term < election.Term)?.Winner != election.Winner);
 
     private List<Election> ElectionsOf(ShardGroup group) =>
         group.Elections.FindAll(election => election.At >= plan.Start && election.At <= plan.End);
