@@ -13,6 +13,7 @@ using MultiDc.Upgrade.Client;
 // twice FILE keeps|forgets: writes, and again when standard input ends. Meanwhile the system restarts, and keeps or forgets its keys.
 // streams FILE KEYSPACE PORT: runs StreamSilo until standard input ends.
 // application FILE PORT: runs StreamSilo with global grains and reminders, set up as its release recommends.
+// orders FILE PORT: runs OrderSilo until standard input ends.
 // follower FILE KEYSPACE VALUE: runs FollowerWrite.
 // json: prints results in the form of release 0.2.0.
 #if RELEASE_0_2_0 || TODAY
@@ -34,6 +35,9 @@ switch (args)
         return;
     case ["application", _, var port]:
         await StreamSilo.RunApplicationAsync(builder, int.Parse(port));
+        return;
+    case ["orders", _, var port]:
+        await OrderSilo.RunAsync(builder, int.Parse(port));
         return;
     case ["follower", _, var keyspace, var value]:
         await FollowerWrite.RunAsync(builder, keyspace, value);

@@ -19,6 +19,7 @@ internal static class ComparisonCommand
         KahunaCommand.Create(),
         LatencyCommand.Create(),
         PostgresCommand.Create(),
+        QueriesCommand.Create(),
         StreamsCommand.Create(),
         TableCommand.Create(),
     };

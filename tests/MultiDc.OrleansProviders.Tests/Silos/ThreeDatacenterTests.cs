@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Time.Testing;
 using MultiDc.Client.Hosting;
+using MultiDc.OrleansProviders.Tests.Queries;
 using MultiDc.OrleansProviders.Tests.SharedState;
 using Orleans.Configuration;
 using Orleans.Transactions;
@@ -87,6 +88,36 @@ public sealed class ThreeDatacenterTests(ThreeDatacenters shared) : IClassFixtur
         var denied = await Assert.ThrowsAsync<MultiDcRejectedException>(() => second.Services.Storage("foreign").ReadAsync(Ada));
         Assert.Contains("multidc access grant", denied.Message);
         Assert.DoesNotContain("AccessDenied", second.Log.Warnings() + third.Log.Warnings());
+    }
+
+    [Fact]
+    public async Task An_index_is_built_and_queried_with_permissions_on_one_prefix_while_a_datacenter_is_down()
+    {
+        var index = new GrainIndex<PurchaseGrain, Purchase, string>("by-customer", static purchase => purchase.Customer);
+        var old = await StartAsync("dc2", "old");
+        await old.Grains.GetGrain<IPurchaseGrain>("1").SetAsync("ada");
+        await Cluster.KillAsync("dc1");
+        var next = await StartAsync("dc3", "new", silo => silo.AddMultiDcGrainIndex(index));
+        var queries = next.Services.GetRequiredService<IGrainQueries>();
+
+        // The worker's pauses run on this clock.
+        var building = queries.WaitForIndexAsync(index);
+        await UntilAsync(() => Advance() && building.IsCompleted, next.Log.Warnings);
+        await building;
+        await next.Grains.GetGrain<IPurchaseGrain>("2").SetAsync("ada");
+        await old.Grains.GetGrain<IPurchaseGrain>("3").SetAsync("ada");
+        Assert.Equal("123", string.Concat(await queries.FindAsync(index, "ada").Select(static one => one.Id.Key).ToArrayAsync()));
+        Assert.Equal(3, await queries.ListAsync<PurchaseGrain>().CountAsync());
+        await UntilAsync(
+            async () => Advance() && await Cluster.ClientIn("dc2").Keyspace("default").CountAsync("shop/index/by-customer.1/m/") == 0,
+            next.Log.Warnings);
+        Assert.DoesNotContain("AccessDenied", next.Log.Warnings());
+
+        bool Advance()
+        {
+            storageTime.Advance(TimeSpan.FromMilliseconds(100));
+            return true;
+        }
     }
 
     [Fact]
@@ -177,7 +208,7 @@ public sealed class ThreeDatacenterTests(ThreeDatacenters shared) : IClassFixtur
     private static bool IsDead(AppHost observer, SiloAddress silo) =>
         observer.Services.GetRequiredService<IClusterMembershipService>().CurrentSnapshot.GetSiloStatus(silo) == SiloStatus.Dead;
 
-    private async Task<AppHost> StartAsync(string datacenter, string? clusterId = null)
+    private async Task<AppHost> StartAsync(string datacenter, string? clusterId = null, Action<ISiloBuilder>? configure = null)
     {
         var connection = MultiDcConnection.Create(MultiDcClientOptions.Read(Cluster.SettingsFor(datacenter, shared.Shop)));
         var host = await AppHost.StartAsync(
@@ -190,6 +221,7 @@ public sealed class ThreeDatacenterTests(ThreeDatacenters shared) : IClassFixtur
                 builder.Services.PostConfigureAll<MultiDcClusteringOptions>(static options => options.Keyspace = "default");
                 builder.Services.PostConfigureAll<MultiDcGrainDirectoryOptions>(static options => options.Keyspace = "default");
                 builder.Services.Configure<MultiDcStorageOptions>("Default", options => options.Time = storageTime);
+                builder.UseOrleans(silo => configure?.Invoke(silo));
                 builder.UseOrleans(silo => silo
                     .Configure<ClusterOptions>(options => options.ClusterId = clusterId ?? options.ClusterId)
                     .UseTransactions()
