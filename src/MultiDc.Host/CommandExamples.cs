@@ -57,6 +57,10 @@ internal static class CommandExamples
         multidc grains open shop shop-eu
         multidc grains off shop
         multidc grains on shop shop-eu shop-us
+        multidc grains states shop
+        multidc grains states shop order
+        multidc grains indexes shop
+        multidc grains indexes shop --drop by-customer.1
         multidc streams list shop --behind
         multidc streams list shop events:orders:ann
         multidc streams consumers shop

@@ -1,8 +1,10 @@
+using System.Text;
 using MultiDc.Client;
 using MultiDc.Host.Doctor;
 using MultiDc.OrleansProviders.Clustering;
 using MultiDc.OrleansProviders.GlobalGrains.Core;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
+using MultiDc.OrleansProviders.Queries.Core;
 using MultiDc.Ring;
 using MultiDc.Web.Console.Data;
 
@@ -15,6 +17,8 @@ internal sealed class ApplicationInspector : IApplicationInspector
     private const int MaxMembershipKeyspaces = 16;
     private const int MaxWarnings = 50;
     private const int ListedGrains = 5;
+    private const int StoredGrainsOfPage = 20;
+    private const int MaxTypeBytes = 600;
 
     // The claims of a lost cluster remain for some minutes, and should not hide the active grains.
     private const int ExaminedGrains = 20;
@@ -61,6 +65,49 @@ internal sealed class ApplicationInspector : IApplicationInspector
         {
             throw DataProblemException.Invalid(unreadable.Message);
         }
+    }
+
+    public async Task<StatePage> ListStatesAsync(DataReader reader, StatesRequest request, CancellationToken cancellationToken)
+    {
+        var inspector = VisitorRecords.Open(reader, request.Keyspace, request.Application, cancellationToken).Inspector;
+        if (request.After is not null && !StateKey.IsTag(request.After))
+        {
+            throw DataProblemException.Invalid("'after' is not the 'next' of a page");
+        }
+
+        var grains = await inspector.ListGrainsAsync(ParseType(request.Type), request.After, cancellationToken)
+            .Take(StoredGrainsOfPage + 1).ToListAsync(cancellationToken);
+        var rows = grains.Take(StoredGrainsOfPage).Select(static grain => new StoredGrainRow(
+            ShownBytes.Of(grain.Id), grain.IsShortened,
+            [.. grain.States.Select(static name => ShownBytes.Of(Encoding.UTF8.GetBytes(name)))]));
+        return new([.. rows], grains.Count > StoredGrainsOfPage ? grains[StoredGrainsOfPage - 1].Tag : null);
+    }
+
+    public async Task<IndexPage> ListIndexesAsync(DataReader reader, IndexesRequest request, CancellationToken cancellationToken)
+    {
+        var inspector = VisitorRecords.Open(reader, request.Keyspace, request.Application, cancellationToken).Inspector;
+        List<IndexRow> rows = [];
+        foreach (var index in await inspector.ListIndexesAsync(cancellationToken))
+        {
+            var entries = await inspector.CountEntriesAsync(index.Id, cancellationToken);
+            rows.Add(new(
+                index.Id, index.StateName, index.Shards, index.CompleteShards, index.StatesDone, entries, index.Marks, index.Worker?.Silo,
+                index.Problem));
+        }
+
+        return new(rows, VisitorKeyspace.CountLimit);
+    }
+
+    private static GrainType? ParseType(string? type)
+    {
+        if (type is null)
+        {
+            return null;
+        }
+
+        return Encoding.UTF8.GetByteCount(type) is > 0 and <= MaxTypeBytes
+            ? GrainType.Create(type)
+            : throw DataProblemException.Invalid($"a grain type has 1 to {MaxTypeBytes} bytes");
     }
 
     private static GrainId ParseGrain(string id) => GrainId.TryParse(id, out var grain)

@@ -2,6 +2,7 @@ using System.Text;
 using MultiDc.Host.Doctor;
 using MultiDc.OrleansProviders.Clustering;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
+using MultiDc.OrleansProviders.Queries.Operations;
 using MultiDc.OrleansProviders.Shared;
 using MultiDc.Ring;
 using MultiDc.Web.Console.Data;
@@ -18,6 +19,8 @@ internal sealed class VisitorRecords(DataReader reader, KeyspaceDescriptor keysp
     private readonly ApplicationKeys keys = new(application);
 
     public string KeyspaceName => keyspace.Name;
+
+    public GrainInspector Inspector => new(new VisitorKeyspace(reader, keyspace), keys, reader.Time);
 
     private string AllClusters => $"{application}/clusters/{{";
 

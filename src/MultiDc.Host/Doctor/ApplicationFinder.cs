@@ -3,6 +3,7 @@ using MultiDc.Client;
 using MultiDc.Client.Hosting;
 using MultiDc.OrleansProviders.Applications;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
+using MultiDc.OrleansProviders.Queries.Operations;
 using MultiDc.OrleansProviders.Shared;
 using MultiDc.Ring;
 
@@ -59,6 +60,10 @@ internal sealed class ApplicationFinder(IMultiDcClient client, ReadableKeys read
     {
         [var name, "clusters" or "copied" or "global" or "owners" or "state", ['{', ..], _, ..] when ApplicationKeys.IsName(name) => name,
         [var name, "reminders", { Length: 8 }, ['{', ..], _, ..] when ApplicationKeys.IsName(name) => name,
+
+        // An index's keys sort before the states, and can fill the whole page.
+        [var name, "index", var id, "b" or "e" or "m", _, ..] when ApplicationKeys.IsName(name) && ShardIndexes.IsId(id) => name,
+        [var name, "index", "audits" or "workers", var id] when ApplicationKeys.IsName(name) && ShardIndexes.IsId(id) => name,
         _ => null,
     };
 

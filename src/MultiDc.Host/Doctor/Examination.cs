@@ -17,6 +17,7 @@ internal static class Examination
             .. ShardChecks.Of(facts),
             .. BackupChecks.Of(facts),
             .. ApplicationChecks.Of(facts),
+            .. IndexChecks.Of(facts),
             .. ProductionChecks.Of(facts),
             .. DescribeFailedChecks(facts),
         ];

@@ -195,13 +195,25 @@ internal sealed class FactFinder(
         var ring = await TryAsync(
             Check.Copies, async () => (isComplete ? await work.Client.GetRingAsync(cancellationToken).ConfigureAwait(false) : null)
                 ?? throw new InvalidOperationException("no datacenter returned the keyspaces"), cancellationToken).ConfigureAwait(false);
+        var at = Time.GetUtcNow();
+        IReadOnlyList<ApplicationFacts> applications = [];
+        if (FindsApplications && ring is not null)
+        {
+            applications = await FindApplicationsAsync(work.Client, ring, replicas, cancellationToken).ConfigureAwait(false);
+        }
+
+        var indexes = await new IndexFinder(work.Client, limit, Time).FindAsync(applications, cancellationToken).ConfigureAwait(false);
+        foreach (var skipped in indexes.Unchecked)
+        {
+            unknown.Enqueue(skipped with { HasFailed = IsProduction });
+        }
+
         return new()
         {
-            At = Time.GetUtcNow(),
+            At = at,
             Ring = earlier is null ? null : ring,
-            Applications = FindsApplications && ring is not null
-                ? await FindApplicationsAsync(work.Client, ring, replicas, cancellationToken).ConfigureAwait(false)
-                : [],
+            Applications = applications,
+            Indexes = indexes.Found,
             Earlier = earlier ?? [],
             Replicas = replicas,
             Datacenters = [.. asked.Select(static one => one.Datacenter)],
@@ -249,7 +261,7 @@ internal sealed class FactFinder(
         {
             if (IsProduction || ring.Keyspaces.Any(static one => one.Purpose == KeyspacePurpose.Application))
             {
-                unknown.Enqueue(new(Check.Applications, reason) { HasFailed = IsProduction });
+                unknown.Enqueue(new($"{Check.Applications}, {Check.Indexes}", reason) { HasFailed = IsProduction });
             }
         }
     }

@@ -62,6 +62,7 @@ internal static class Check
     public const string Redis = "redis";
     public const string Backups = "backups";
     public const string Applications = "applications";
+    public const string Indexes = "indexes";
     public const string Cpu = "cpu";
     public const string Health = "health";
     public const string Incomplete = "incomplete";

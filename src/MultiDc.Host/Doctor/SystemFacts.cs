@@ -48,6 +48,9 @@ internal sealed record SystemFacts
     /// <summary>The Orleans applications that the user may see.</summary>
     public IReadOnlyList<ApplicationFacts> Applications { get; init; } = [];
 
+    /// <summary>The grain indexes of those applications.</summary>
+    public IReadOnlyList<IndexFacts> Indexes { get; init; } = [];
+
     /// <summary>True if the system is judged by the production checklist.</summary>
     public bool IsProduction { get; init; }
 

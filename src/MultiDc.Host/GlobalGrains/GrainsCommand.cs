@@ -32,7 +32,7 @@ internal sealed class GrainsCommand(Surroundings surroundings)
             Arity = ArgumentArity.OneOrMore,
         };
         var types = new Argument<string[]>("TYPES") { Description = "Apply only to these grain types, such as cart. Default: all." };
-        return new("grains", "Inspect and manage an application's global grains.")
+        return new("grains", "Inspect and manage an application's global grains, stored state and indexes.")
         {
             Of("list", "List the application's clusters. Exits with code 1 if it has none.", null, ListAsync),
             Of("locate", "Print the cluster and the silo that own a grain. Exits with code 1 if it is not active.", grain, LocateAsync),
@@ -42,6 +42,8 @@ internal sealed class GrainsCommand(Surroundings surroundings)
             Order("off", "Turn global grains off, so that each cluster has its own activations during a "
                 + "rollout.", types, static orders => orders.TurnOffAsync),
             Order("on", "Turn global grains on after a rollout. Calls are paused briefly.", clusters, static orders => orders.TurnOnAsync),
+            new StatesCommand(surroundings).Create(),
+            new IndexesCommand(surroundings).Create(),
         };
 
         async Task<ExitCode> LocateAsync(ParseResult parsed, ApplicationOrders orders, bool isJson, CancellationToken stop)

@@ -32,6 +32,7 @@ internal static class JsonExamples
         .. await DescribeStoreCommandsAsync(),
         .. await DescribeBackupCommandsAsync(),
         .. await DescribeStreamCommandsAsync(),
+        .. await DescribeQueryCommandsAsync(),
     ];
 
     private static string Printed(Action<TextWriter> write)
@@ -242,6 +243,25 @@ internal static class JsonExamples
         {
             var ended = await run.RunAsync(["streams", words[0], "post", .. words[1..], "--json"]);
             members.AddRange(JsonShape.Describe($"multidc streams {words[0]} --json", ended.Out));
+        }
+
+        return members;
+    }
+
+    private static async Task<List<string>> DescribeQueryCommandsAsync()
+    {
+        using var store = new InMemoryMultiDc();
+        var shop = new Queries.IndexedShop(store.Client);
+        await shop.PutStateAsync(GrainId.Create("order", new string('x', 700)));
+        await shop.PutStateAsync(new(GrainType.Create("order"), new([0xFF])));
+        await shop.BuildAsync("old.1");
+        await shop.DeclareAsync("new.1", "a problem");
+        await shop.Keyspace.PutAsync("shop/index/audits/new.1", """1:{"missing":1,"obsolete":0}""");
+        var members = new List<string>();
+        foreach (var line in new[] { "states shop", "states shop order", "indexes shop", "indexes shop --drop old.1" })
+        {
+            var ended = await shop.RunAsync($"{line} --json");
+            members.AddRange(JsonShape.Describe($"multidc grains {line.Split(' ')[0]} --json", ended.Out));
         }
 
         return members;

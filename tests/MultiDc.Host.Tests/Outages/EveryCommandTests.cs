@@ -61,6 +61,10 @@ public sealed class EveryCommandTests
         new("grains open mart asia", 3, "no silo of cluster"),
         new("grains off new"),
         new("grains on mart asia", 3, "no silo of cluster"),
+        new("grains states mart", Says: "cart"),
+        new("grains states mart cart", Says: "cart/ann"),
+        new("grains indexes mart", Says: "leftover"),
+        new("grains indexes mart --drop by-owner.1", Says: "dropped"),
         new("streams list post", Says: Stream),
         new("streams consumers post", Says: "cart"),
         new("streams parked post", Says: Stream),
@@ -167,6 +171,8 @@ public sealed class EveryCommandTests
         var keyspace = memory.Client.Keyspace("default");
         await GrainsCommandTests.AddApplicationAsync(keyspace);
         var rows = StoredStreams.Create("ann");
+        rows["mart/state/{cart/ann}/items"] = "1:{}";
+        rows["mart/index/by-owner.1/e/61/{cart/ann}"] = "";
         await foreach (var entry in keyspace.ScanAsync(""))
         {
             rows[entry.KeyText()] = entry.ValueText();

@@ -105,6 +105,53 @@ public sealed class DataBrowserTests(BrowsedCluster shared) : IClassFixture<Brow
     }
 
     [Fact]
+    public async Task The_console_and_the_commands_need_only_the_applications_prefix_for_its_grains_and_indexes()
+    {
+        var shop = new Queries.IndexedShop(shared.Client, "depot");
+        await shop.PutOrdersAsync(130);
+        await shop.PutStateAsync(GrainId.Create("cart", $"{Markup}\e"), "items");
+        await shop.BuildAsync("by.1");
+        await shop.PutOrdersAsync(2);
+        await shop.DeclareAsync("new.1", Markup);
+        using var reader = await shared.AddReaderAsync("packer", "default", "depot/");
+
+        var grains = await reader.ListAsync("api/applications/states", "grains", after => Request(null, after));
+        string[] ids = [$@"cart/{Markup}\x1B", .. Enumerable.Range(0, 130).Select(static number => $"order/{number:D4}")];
+        Assert.Equal(ids, grains.Select(static grain => $"{grain["id"]!["text"]}"));
+        var cart = Assert.Single(await reader.ListAsync("api/applications/states", "grains", after => Request("cart", after)));
+        Assert.Equal("items", $"{Assert.Single(cart["states"]!.AsArray())!["text"]}");
+        var indexes = (await reader.AskAsync("api/applications/indexes", Request(null, null)))["indexes"]!;
+        Assert.Equal(
+            """{"id":"by.1","state":"ready","shards":3,"completeShards":3,"statesDone":0,"entries":130,"marks":2,"silo":null,"""
+            + "\"problem\":null}",
+            indexes[0]!.ToJsonString());
+        Assert.Equal(("building", "eu/one", Markup), ($"{indexes[1]!["state"]}", $"{indexes[1]!["silo"]}", $"{indexes[1]!["problem"]}"));
+        await ConsoleVisitor.UntilAsync(() => reader.AskAsync("api/applications", new { }), static found => $"{found}".Contains("depot"));
+
+        await reader.AskAsync("api/applications/states", Request(null, "order/1"), HttpStatusCode.BadRequest);
+        await reader.AskAsync("api/applications/states", Request("", null), HttpStatusCode.BadRequest);
+        foreach (var path in new[] { "api/applications/states", "api/applications/indexes" })
+        {
+            await reader.AskAsync(path, new { keyspace = "default", application = "mart" }, HttpStatusCode.Forbidden);
+        }
+
+        var builder = new HostApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
+        var user = await shared.Cluster.AddUserAsync("keeper", "default", "depot/");
+        builder.Configuration.AddConfiguration(shared.Cluster.SettingsFor("dc1", user));
+        builder.AddMultiDcClient(static options => options.DefaultTimeout = TimeSpan.FromMinutes(2));
+        using var host = builder.Build();
+        foreach (var line in new[] { "states depot", "states depot order", "indexes depot", "indexes depot --drop by.1" })
+        {
+            var ended = await shop.RunAsync($"{line} --timeout 120", host.Services.GetRequiredService<IMultiDcClient>());
+            Assert.True(ended.ExitCode == 0, ended.Error);
+        }
+
+        Assert.Empty(await shop.ListTrackersAsync());
+
+        static object Request(string? type, string? after) => new { keyspace = "default", application = "depot", type, after };
+    }
+
+    [Fact]
     public async Task The_console_and_the_commands_need_only_the_applications_prefix_for_its_streams()
     {
         var run = await Commands.StreamsCommandTests.PrepareAsync(shared.Client, Enumerable.Range(10, 30).Select(static i => $"{i}"));

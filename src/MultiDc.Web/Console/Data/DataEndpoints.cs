@@ -51,6 +51,8 @@ internal sealed class DataEndpoints(IServiceProvider silo, WebDoor door, IServic
         {
             console.MapPost("/api/applications/status", Serve(data.Read(json.StatusRequest, inspector.DescribeAsync, json.StatusPage)));
             console.MapPost("/api/applications/grains", Serve(data.Read(json.GrainsRequest, inspector.LocateAsync, json.GrainPage)));
+            console.MapPost("/api/applications/states", Serve(data.Read(json.StatesRequest, inspector.ListStatesAsync, json.StatePage)));
+            console.MapPost("/api/applications/indexes", Serve(data.Read(json.IndexesRequest, inspector.ListIndexesAsync, json.IndexPage)));
         }
 
         if (console.ServiceProvider.GetService<IStreamCatalog>() is { } streams)

@@ -53,6 +53,9 @@ internal sealed class DataReader : IDisposable
     /// <summary>False for registers, which only a majority can read.</summary>
     public bool MayAskLocal { get; private set; } = true;
 
+    /// <summary>It also has the keyspaces that the visitor must not learn about.</summary>
+    public RingSnapshot Ring => ring;
+
     public void Dispose() => client.Dispose();
 
     /// <summary>The keyspaces in which the visitor may read something.</summary>
@@ -119,6 +122,13 @@ internal sealed class DataReader : IDisposable
     public IAsyncEnumerable<KeyValueEntry> ScanAsync(
         KeyspaceDescriptor keyspace, byte[] prefix, byte[]? after, CancellationToken cancellationToken) =>
         client.BrowseAsync(keyspace, RequestOf(prefix, after, 1000), IsLocal, cancellationToken);
+
+    /// <summary>A page of one shard, with its index trackers.</summary>
+    public async Task<Client.ShardPage> ReadShardAsync(ShardPageRequest request, CancellationToken cancellationToken)
+    {
+        var page = await client.ScanShardAsync(request with { MayBeStale = IsLocal }, null, cancellationToken);
+        return page.Rejection is { } rejected ? throw new MultiDcUnavailableException(rejected.Reason, rejected.Detail) : page;
+    }
 
     /// <summary>Null if the key is absent.</summary>
     public async Task<KeyValueEntry?> GetAsync(KeyspaceDescriptor keyspace, ReadOnlyMemory<byte> key, CancellationToken cancellationToken)

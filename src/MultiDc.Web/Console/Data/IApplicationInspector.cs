@@ -8,6 +8,10 @@ internal interface IApplicationInspector
     Task<StatusPage> DescribeAsync(DataReader reader, StatusRequest request, CancellationToken cancellationToken);
 
     Task<GrainPage> LocateAsync(DataReader reader, GrainsRequest request, CancellationToken cancellationToken);
+
+    Task<StatePage> ListStatesAsync(DataReader reader, StatesRequest request, CancellationToken cancellationToken);
+
+    Task<IndexPage> ListIndexesAsync(DataReader reader, IndexesRequest request, CancellationToken cancellationToken);
 }
 
 // The page's api/applications.ts describes each field.
@@ -34,3 +38,16 @@ internal sealed record GrainPage(IReadOnlyList<LocatedGrain> Grains, bool HasMor
 internal sealed record LocatedGrain(string Id, GrainOwner? Owner, long Writes);
 
 internal sealed record GrainOwner(string Cluster, string? Datacenter, string Silo);
+
+internal sealed record StatesRequest(string? Keyspace, string? Application, string? Type, string? After, bool Local) : IReadRequest;
+
+internal sealed record StatePage(IReadOnlyList<StoredGrainRow> Grains, string? Next);
+
+internal sealed record StoredGrainRow(ShownBytes Id, bool IsShortened, IReadOnlyList<ShownBytes> States);
+
+internal sealed record IndexesRequest(string? Keyspace, string? Application, bool Local) : IReadRequest;
+
+internal sealed record IndexPage(IReadOnlyList<IndexRow> Indexes, int CountLimit);
+
+internal sealed record IndexRow(
+    string Id, string State, int Shards, int CompleteShards, long StatesDone, long Entries, long Marks, string? Silo, string? Problem);

@@ -1,11 +1,12 @@
 // The routes of the Applications screen. They need the same permissions, and report problems in the same way, as those in data.ts.
+import type { Bytes } from './data';
 
 /** POST api/applications, with an empty object: at most 200 applications, by name. It reads the nearest replicas. */
 export interface FoundApplications {
   applications: Application[];
   /** The keyspaces that did not answer. */
   unsearched: string[];
-  /** False in the console of an application's own silo, which lacks the other two routes. */
+  /** False in the console of an application's own silo, which lacks the other routes. */
   canShow: boolean;
 }
 
@@ -55,4 +56,35 @@ export interface Grain {
   owner: { cluster: string; datacenter: string | null; silo: string } | null;
   /** How often its states have been written. */
   writes: number;
+}
+
+/** POST api/applications/states, with `keyspace`, `application`, `local`, and optionally `type` and `after`: 20 grains, by id. */
+export interface StatePage { grains: StoredGrain[]; next: string | null }
+
+export interface StoredGrain {
+  /** Such as "cart/ann". */
+  id: Bytes;
+  /** True if the id is so long that only its beginning and a hash are stored. */
+  isShortened: boolean;
+  /** The names of its states. */
+  states: Bytes[];
+}
+
+/** POST api/applications/indexes, with `keyspace`, `application` and `local`. Entries and marks are counted up to `countLimit`. */
+export interface IndexPage { indexes: GrainIndex[]; countLimit: number }
+
+export interface GrainIndex {
+  /** The name and the version, such as "by-customer.1". */
+  id: string;
+  /** behind: it has too many marks. waiting: for the upgrade of a MultiDc silo. leftover: only its keys remain. */
+  state: 'ready' | 'building' | 'behind' | 'waiting' | 'incomplete' | 'leftover';
+  shards: number;
+  completeShards: number;
+  /** The states that the build has passed in the shards that are not complete yet. */
+  statesDone: number;
+  entries: number;
+  marks: number;
+  /** The silo that maintains it. Null if none declares it, and for a few seconds before another silo takes over. */
+  silo: string | null;
+  problem: string | null;
 }

@@ -8,6 +8,8 @@ import { chosenApplication, idOf, useApplications, useStatus } from '../../state
 import { Lists } from '../data/Streams';
 import { Clusters } from './Clusters';
 import { GrainLookup } from './GrainLookup';
+import { Indexes } from './Indexes';
+import { StoredGrains } from './StoredGrains';
 import { Warnings } from './Warnings';
 
 function Details({ application, turn }: { application: Application; turn: number }) {
@@ -28,6 +30,8 @@ function Details({ application, turn }: { application: Application; turn: number
           {status.mode !== null && <GrainLookup application={application} copy={copy} />}
           <Warnings warnings={status.warnings} />
           {status.hasStreams && <Lists request={{ keyspace, application: name, local: copy.local }} turn={turn} copy={copy} />}
+          <Indexes application={application} copy={copy} />
+          <StoredGrains application={application} copy={copy} turn={turn} />
         </>
       )}
     </>

@@ -1,0 +1,49 @@
+using MultiDc.Client;
+using MultiDc.Client.Hosting;
+using MultiDc.OrleansProviders.Queries.Core;
+using MultiDc.OrleansProviders.Queries.Operations;
+using MultiDc.OrleansProviders.Queries.Runtime;
+
+namespace MultiDc.Host.Applications;
+
+/// <summary>Reads a keyspace for the inspector of a command.</summary>
+/// <param name="keyspace">The keyspace.</param>
+/// <param name="countLimit">Where counting stops. Null to count all keys.</param>
+internal sealed class ClientKeyspace(MultiDcKeyspace keyspace, int? countLimit = null) : IInspectedKeyspace
+{
+    /// <summary>The lowest limit that still shows whether an index has too many marks.</summary>
+    public const int EnoughMarks = TrackerRules.MaxMarks + 1;
+
+    private readonly KeyspaceShards shards = new(keyspace);
+
+    public async Task<KeyspaceShape> DescribeAsync(CancellationToken cancellationToken)
+    {
+        var described = await shards.DescribeAsync(cancellationToken);
+        var earlier = ReleaseGate.Trackers.Ask(await keyspace.Client.GetRingAsync(cancellationToken)).Earlier;
+        return new(described, earlier?.Silo);
+    }
+
+    public IAsyncEnumerable<KeyValueEntry> ListAsync(string prefix, byte[]? after, CancellationToken cancellationToken)
+    {
+        var keys = KeyInterval.OfPrefix(prefix);
+        if (after is not null)
+        {
+            keys = KeyInterval.Between((byte[])[.. after, 0], keys.Before);
+        }
+
+        return keyspace.Client.ScanWithoutValuesAsync(keyspace.Name, keys, cancellationToken);
+    }
+
+    public Task<ShardPage> ReadShardAsync(ShardPageRequest request, CancellationToken cancellationToken) =>
+        shards.ReadAsync(request, cancellationToken);
+
+    public async Task<long> CountAsync(string prefix, CancellationToken cancellationToken)
+    {
+        if (countLimit is { } limit)
+        {
+            return await ListAsync(prefix, null, cancellationToken).Take(limit).LongCountAsync(cancellationToken);
+        }
+
+        return await keyspace.CountAsync(prefix, cancellationToken);
+    }
+}
