@@ -19,7 +19,7 @@ internal interface IDeviceGrain : IGrainWithStringKey
 /// </summary>
 [GrainType("device")]
 internal sealed partial class DeviceGrain(
-    [PersistentState("device")] IPersistentState<Device> device, DeviceList list, IOptions<FleetOptions> fleet, TimeProvider time,
+    [PersistentState("device")] IPersistentState<Device> device, IOptions<FleetOptions> fleet, TimeProvider time,
     ILogger<DeviceGrain> logger) : Grain, IDeviceGrain, IRemindable
 {
     private string Name => this.GetPrimaryKeyString();
@@ -30,8 +30,7 @@ internal sealed partial class DeviceGrain(
     {
         if (!device.RecordExists)
         {
-            // Both can be repeated. They come first, so that every stored device is listed and watched.
-            await list.AddAsync(Name);
+            // This can be repeated. It comes first, so that every stored device is watched.
             await this.RegisterOrUpdateReminder("silence", Silence / 2, Silence / 2);
         }
 

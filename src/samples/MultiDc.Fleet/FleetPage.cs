@@ -5,6 +5,9 @@ namespace MultiDc.Fleet;
 /// <summary>The live page. It has no script: the browser loads it again every two seconds. Every text from outside is encoded.</summary>
 internal static class FleetPage
 {
+    /// <summary>More devices do not fit on the page.</summary>
+    public const int MaxListed = 300;
+
     private static readonly string Style = ReadStyle();
 
     public static string Of(string datacenter, Device[] devices, DateTimeOffset now)
@@ -19,7 +22,7 @@ internal static class FleetPage
             </dl>
             <main>{string.Concat(sections.Select(group => Section(group.Key, [.. group], now)))}</main>
             {(devices.Length == 0 ? "<p>No device has reported yet.</p>" : "")}
-            {(devices.Length == DeviceList.MaxListed ? $"<p>These are the first {DeviceList.MaxListed} devices.</p>" : "")}
+            {(devices.Length == MaxListed ? $"<p>These are the first {MaxListed} devices.</p>" : "")}
             """);
     }
 

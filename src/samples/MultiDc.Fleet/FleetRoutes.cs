@@ -1,5 +1,6 @@
 using System.ComponentModel.DataAnnotations;
 using Microsoft.Extensions.Options;
+using MultiDc.OrleansProviders;
 using Orleans.Storage;
 
 namespace MultiDc.Fleet;
@@ -20,12 +21,15 @@ internal static class FleetRoutes
     }
 
     // The page reloads itself. So it must be a page too while MultiDc does not answer.
-    private static async Task<IResult> ShowAsync(DeviceList list, IOptions<FleetOptions> fleet, TimeProvider time, CancellationToken stop)
+    private static async Task<IResult> ShowAsync(
+        IGrainQueries queries, IOptions<FleetOptions> fleet, TimeProvider time, CancellationToken stop)
     {
         const string Html = "text/html; charset=utf-8";
         try
         {
-            return Results.Text(FleetPage.Of(fleet.Value.Datacenter, await list.GetAsync(stop), time.GetUtcNow()), Html);
+            var stored = queries.ScanAsync<DeviceGrain, Device>(cancellationToken: stop);
+            var devices = await stored.Take(FleetPage.MaxListed).Select(static device => device.State).ToArrayAsync(stop);
+            return Results.Text(FleetPage.Of(fleet.Value.Datacenter, devices, time.GetUtcNow()), Html);
         }
         catch (Exception exception) when (exception is OrleansException or TimeoutException)
         {

@@ -22,7 +22,6 @@ builder.UseOrleans(silo =>
     silo.Configure<ReminderOptions>(static reminders => reminders.MinimumReminderPeriod = TimeSpan.FromSeconds(1));
 });
 builder.Services.AddOptions<FleetOptions>().BindConfiguration("Fleet").ValidateDataAnnotations().ValidateOnStart();
-builder.Services.AddSingleton<DeviceList>();
 builder.Services.AddHostedService<SimulatedDevices>();
 builder.Services.AddProblemDetails().AddValidation();
 
