@@ -1,7 +1,7 @@
 using MultiDcApp._1.Web;
 
 var builder = WebApplication.CreateBuilder(args);
-builder.UseOrleans(silo => silo.UseMultiDcApplication("application-name"));
+builder.UseOrleans(silo => silo.UseMultiDcApplication("application-name").AddMultiDcGrainIndex(CartQueries.BySize));
 
 // The page switches between these addresses when one fails. In production, a global load balancer or DNS usually does that.
 var sites = builder.Configuration.GetSection("Sites").Get<Dictionary<string, string>>() ?? [];
@@ -14,6 +14,7 @@ app.UseDefaultFiles();
 app.UseStaticFiles();
 app.MapHealthChecks("/health");
 app.MapGet("/sites", () => sites);
+app.MapGet("/carts", CartQueries.FindLargestAsync);
 
 var carts = app.MapGroup("/carts/{user}");
 carts.MapGet("", (string user, IGrainFactory grains) => grains.GetGrain<ICartGrain>(user).ViewAsync());
