@@ -6,7 +6,7 @@ namespace MultiDc.Comparison.Queries;
 /// <summary>One figure of one system.</summary>
 internal sealed record QueryResult(string Workload, string System, double Value);
 
-/// <summary>Fills the systems, builds their indexes, and measures them alternately. A failed write or a wrong result ends the run.</summary>
+/// <summary>Fills the systems, builds their indexes, and measures them alternately. A failed write or wrong result ends the run.</summary>
 internal sealed class QueryRounds(IReadOnlyList<QuerySystem> systems, TextWriter progress, TimeProvider time)
 {
     private const int OrdersOfCustomer = 10;
