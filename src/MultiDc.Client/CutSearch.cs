@@ -3,46 +3,108 @@ using MultiDc.Ring;
 
 namespace MultiDc.Client;
 
-/// <summary>Looks at all shards of some keyspaces until <see cref="Cut.IsExact"/> holds. It pauses their writes only if it must.</summary>
-internal sealed class CutSearch(IReadOnlyList<KeyspaceDescriptor> keyspaces, CutSearch.Ask ask, TimeProvider time, Func<double> jitter)
+/// <summary>Limits a <see cref="CutSearch"/> in one keyspace to the keys of a snapshot.</summary>
+/// <param name="Prefix">Only changes and intents under this prefix count.</param>
+/// <param name="Shards">The shards to ask, by number. The cut has revision zero for all others.</param>
+/// <param name="MayPause">True if the search may pause the writes of these shards.</param>
+internal sealed record CutScope(ReadOnlyMemory<byte> Prefix, IReadOnlyList<int> Shards, bool MayPause);
+
+/// <summary>Looks at the shards of some keyspaces until it has an exact <see cref="Cut"/>. It pauses writes only if it must.</summary>
+internal sealed class CutSearch(
+    IReadOnlyList<KeyspaceDescriptor> keyspaces, CutSearch.Ask ask, TimeProvider time, Func<double> jitter, CutScope? scope = null)
 {
     public const int RoundsWithoutPause = 5;
+
+    // A search that may not pause repeats its rounds this often, with growing delays, so that a short burst of writes does not fail it.
+    public const int SeriesWithoutPause = 5;
 
     // A pause is in vain if a leader changes, or still rests from the pause of another backup.
     public const int MostPauses = 5;
 
+    // A pause ends early if a leader reports that it does not take part. That costs little, and is common beside other searches.
+    public const int MostShortPauses = 25;
+
     // Open transactions must finish within a pause, and two rounds must follow. Far apart, that takes longer than a usual pause.
     private const int RoundsOfPause = 8;
 
+    private static readonly TimeSpan FirstDelay = TimeSpan.FromMilliseconds(40);
+
     private readonly (KeyspaceDescriptor Keyspace, int Number)[] shards =
-        [.. keyspaces.SelectMany(static keyspace => Enumerable.Range(0, keyspace.ShardCount).Select(number => (keyspace, number)))];
+    [
+        .. keyspaces.SelectMany(keyspace =>
+            (scope?.Shards ?? Enumerable.Range(0, keyspace.ShardCount)).Select(number => (keyspace, number))),
+    ];
 
     /// <summary>Sends a step to the leader of a shard.</summary>
     public delegate Task<ScanReply> Ask(
-        KeyspaceDescriptor keyspace, int number, CutStep step, TimeSpan timeout, CancellationToken cancellationToken);
+        KeyspaceDescriptor keyspace, int number, ScanRequest step, TimeSpan timeout, CancellationToken cancellationToken);
 
-    /// <summary>Returns a cut, or why there is none. The time limit is for each request.</summary>
-    public async Task<KeyspaceCut> RunAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    /// <summary>
+    /// Returns a cut, or why there is none. The timeout applies to each request. A search with a scope also starts no pause that it would
+    /// have to wait for beyond the timeout.
+    /// </summary>
+    public Task<KeyspaceCut> RunAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
+        scope is { MayPause: false } ? RunWithoutPauseAsync(timeout, cancellationToken) : RunWithPausesAsync(timeout, cancellationToken);
+
+    private async Task<KeyspaceCut> RunWithoutPauseAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
-        for (var pauses = 0; ; pauses++)
+        var backoff = new Backoff(FirstDelay, Cut.MaxPause);
+        for (var series = 1; ; series++)
         {
-            // These rounds also find all leaders, so that no shard is paused while another one cannot answer.
-            ScanReply[]? looks = null;
-            var length = Cut.MaxProlongedPause;
-            for (var round = 0; round < RoundsWithoutPause; round++)
+            if ((await LookRepeatedlyAsync(timeout, cancellationToken).ConfigureAwait(false)).Result is { } result)
             {
-                var begunAt = time.GetTimestamp();
-                (var cut, looks) = await LookAgainAsync(looks, CutStep.Look, timeout, cancellationToken).ConfigureAwait(false);
-                length = new(Math.Clamp(RoundsOfPause * time.GetElapsedTime(begunAt).Ticks, Cut.MaxPause.Ticks, length.Ticks));
-                if ((cut ?? FindRefusal(looks)) is { } result)
-                {
-                    return result;
-                }
+                return result;
             }
 
-            if (pauses == MostPauses)
+            if (series == SeriesWithoutPause)
             {
-                return GiveUp(looks!);
+                return KeyspaceCut.Refused(
+                    RejectionReason.Overloaded,
+                    "keys keep changing, so a consistent snapshot must pause the keyspace's writes for a moment. Allow that with "
+                        + $"{nameof(SnapshotOptions)}.{nameof(SnapshotOptions.MayPauseWrites)} or --may-pause-writes, or try again later");
+            }
+
+            await Task.Delay(backoff.Next(), time, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<KeyspaceCut> RunWithPausesAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        var deadline = new Deadline(time, timeout);
+        var assumedRest = new Deadline(time, TimeSpan.Zero);
+        var pauses = 0;
+        var shortPauses = 0;
+        while (true)
+        {
+            // These rounds also find all leaders, so that no shard is paused while another one cannot answer.
+            var (result, looks, length) = await LookRepeatedlyAsync(timeout, cancellationToken).ConfigureAwait(false);
+            if (result is not null)
+            {
+                return result;
+            }
+
+            if (pauses == MostPauses || shortPauses == MostShortPauses)
+            {
+                return GiveUp(looks, pauses + shortPauses);
+            }
+
+            var rest = looks.Max(look => look.RestsFor is { } reported ? WithMargin(reported) : assumedRest.Remaining);
+            if (scope is not null && rest > deadline.Remaining)
+            {
+                return KeyspaceCut.Refused(
+                    RejectionReason.Overloaded,
+                    $"keys keep changing, and after a recent write pause the leaders allow the next one only in {rest.TotalSeconds:0.0##} "
+                        + "s. Try again later, or raise the timeout");
+            }
+
+            if (rest > TimeSpan.Zero)
+            {
+                await Task.Delay(rest, time, cancellationToken).ConfigureAwait(false);
+                (var cut, looks) = await LookAgainAsync(looks, CutStep.Look, timeout, cancellationToken).ConfigureAwait(false);
+                if ((cut ?? FindRefusal(looks)) is { } afterRest)
+                {
+                    return afterRest;
+                }
             }
 
             var pause = new Deadline(time, length);
@@ -51,9 +113,37 @@ internal sealed class CutSearch(IReadOnlyList<KeyspaceDescriptor> keyspaces, Cut
                 return found;
             }
 
-            // The random part keeps two backups from ending each other's pauses again.
-            await Task.Delay((length - pause.Remaining) * (Cut.RestsOfPause + jitter()), time, cancellationToken)
-                .ConfigureAwait(false);
+            // For silos that do not report their rest. The random part keeps two backups from ending each other's pauses again.
+            var lasted = length - pause.Remaining;
+            assumedRest = new(time, lasted * (Cut.RestsOfPause + jitter()));
+            if (lasted < Cut.MaxPause / 2)
+            {
+                shortPauses++;
+            }
+            else
+            {
+                pauses++;
+            }
+        }
+    }
+
+    // The leader's clock may run more slowly than ours, and timers drop fractions of a millisecond.
+    private static TimeSpan WithMargin(TimeSpan rest) => rest > TimeSpan.Zero ? (rest * 1.05) + TimeSpan.FromMilliseconds(1) : rest;
+
+    private async Task<Series> LookRepeatedlyAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        ScanReply[]? looks = null;
+        var length = Cut.MaxProlongedPause;
+        for (var round = 1; ; round++)
+        {
+            var begunAt = time.GetTimestamp();
+            (var cut, looks) = await LookAgainAsync(looks, CutStep.Look, timeout, cancellationToken).ConfigureAwait(false);
+            length = new(Math.Clamp(RoundsOfPause * time.GetElapsedTime(begunAt).Ticks, Cut.MaxPause.Ticks, length.Ticks));
+            var result = cut ?? FindRefusal(looks);
+            if (result is not null || round == RoundsWithoutPause)
+            {
+                return new(result, looks, length);
+            }
         }
     }
 
@@ -63,7 +153,7 @@ internal sealed class CutSearch(IReadOnlyList<KeyspaceDescriptor> keyspaces, Cut
         ScanReply[]? paused = null;
         try
         {
-            var looks = paused = await AskAllAsync(CutStep.Pause, pause.Remaining, cancellationToken).ConfigureAwait(false);
+            var looks = paused = await AskAllAsync(CutStep.Pause, null, pause.Remaining, cancellationToken).ConfigureAwait(false);
             var denied = Array.FindIndex(paused, IsDenied);
 
             // Nobody may be writing the keyspaces that the caller may not pause. A few rounds show that.
@@ -77,18 +167,25 @@ internal sealed class CutSearch(IReadOnlyList<KeyspaceDescriptor> keyspaces, Cut
                 {
                     return cut;
                 }
+
+                // The other shards would be paused in vain.
+                if (denied < 0 && Array.Exists(looks, static look => look is { RestsFor: not null, IsPaused: false }))
+                {
+                    break;
+                }
             }
 
             return denied < 0 ? null : KeyspaceCut.Refused(
                 RejectionReason.AccessDenied,
                 "keys keep changing, so a consistent snapshot must pause writes for a moment. That needs the 'write' permission on all of "
-                    + $"keyspace '{shards[denied].Keyspace.Name}'. Grant it, or try again when there are no writes");
+                    + $"keyspace '{shards[denied].Keyspace.Name}'. Try again when there are no writes, or grant it: "
+                    + $"multidc access grant USER write {shards[denied].Keyspace.Name}");
         }
         finally
         {
             // Also after a cancellation. The replies do not matter, because a pause ends by itself.
             await Task.WhenAll(shards.Where((_, at) => paused is null || !IsDenied(paused[at]))
-                .Select(shard => ask(shard.Keyspace, shard.Number, CutStep.Resume, Cut.MaxPause, CancellationToken.None)))
+                .Select(shard => ask(shard.Keyspace, shard.Number, RequestOf(CutStep.Resume), Cut.MaxPause, CancellationToken.None)))
                 .ConfigureAwait(false);
         }
     }
@@ -99,23 +196,41 @@ internal sealed class CutSearch(IReadOnlyList<KeyspaceDescriptor> keyspaces, Cut
         ScanReply[]? earlier, CutStep step, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var between = time.GetUtcNow();
-        var looks = await AskAllAsync(step, timeout, cancellationToken).ConfigureAwait(false);
+        var looks = await AskAllAsync(step, earlier, timeout, cancellationToken).ConfigureAwait(false);
+
+        // A backup needs two rounds even of one shard, because it records the time between them.
+        if (scope is not null && looks is [var only] && Cut.IsExact(only))
+        {
+            return (new(TokensOf(looks), between), looks);
+        }
+
         return (earlier is not null && Cut.IsExact(earlier, looks) ? new(TokensOf(earlier), between) : null, looks);
     }
 
-    private Task<ScanReply[]> AskAllAsync(CutStep step, TimeSpan timeout, CancellationToken cancellationToken) =>
-        Task.WhenAll(shards.Select(shard => ask(shard.Keyspace, shard.Number, step, timeout, cancellationToken)));
+    private Task<ScanReply[]> AskAllAsync(CutStep step, ScanReply[]? earlier, TimeSpan timeout, CancellationToken cancellationToken) =>
+        Task.WhenAll(shards.Select((shard, at) =>
+            ask(shard.Keyspace, shard.Number, RequestOf(step, earlier?[at]), timeout, cancellationToken)));
+
+    private ScanRequest RequestOf(CutStep step, ScanReply? earlier = null) => new(scope?.Prefix ?? default, null, 1, default)
+    {
+        Cut = step,
+        LookedAt = earlier is { Rejection: null } ? earlier.Revision : null,
+    };
 
     private WatchToken[] TokensOf(ScanReply[] looks)
     {
-        var (tokens, next) = (new WatchToken[keyspaces.Count], 0);
-        for (var i = 0; i < tokens.Length; next += keyspaces[i++].ShardCount)
+        var revisions = new Dictionary<ShardId, Revision>();
+        for (var at = 0; at < looks.Length; at++)
         {
-            tokens[i] = WatchToken.OfAllShards(
-                keyspaces[i].Group, looks.Skip(next).Take(keyspaces[i].ShardCount).Select(static look => look.Revision));
+            revisions[ShardAt(at)] = looks[at].Revision;
         }
 
-        return tokens;
+        return
+        [
+            .. keyspaces.Select(keyspace => WatchToken.OfAllShards(
+                keyspace.Group,
+                Enumerable.Range(0, keyspace.ShardCount).Select(number => revisions.GetValueOrDefault(keyspace.ShardAt(number))))),
+        ];
     }
 
     private KeyspaceCut? FindRefusal(ScanReply[] looks) =>
@@ -123,12 +238,18 @@ internal sealed class CutSearch(IReadOnlyList<KeyspaceDescriptor> keyspaces, Cut
             ? KeyspaceCut.Refused(looks[at].Rejection!.Reason, $"shard {ShardAt(at)}: {looks[at].Rejection!.Detail}")
             : null;
 
-    private KeyspaceCut GiveUp(ScanReply[] looks) => KeyspaceCut.Refused(
+    private KeyspaceCut GiveUp(ScanReply[] looks, int pauses) => KeyspaceCut.Refused(
         RejectionReason.Unavailable,
-        $"{MostPauses} write pauses did not produce a consistent snapshot: "
+        $"{pauses} write pauses did not produce a consistent snapshot: "
             + (Array.FindIndex(looks, static look => look.UnchangedSince is null) is var at and >= 0
                 ? $"shard {ShardAt(at)} has unfinished transactions" : "keys have changed in each")
             + ". 'multidc status' shows whether all shards have steady leaders. Let only one backup run at a time, near the leaders");
 
     private ShardId ShardAt(int at) => shards[at].Keyspace.ShardAt(shards[at].Number);
+
+    /// <summary>The outcome of several rounds without a pause.</summary>
+    /// <param name="Result">The cut or a refusal. Null if keys have kept changing.</param>
+    /// <param name="Looks">The last round.</param>
+    /// <param name="PauseLength">How long a pause may have to last, judging by the quickest round.</param>
+    private sealed record Series(KeyspaceCut? Result, ScanReply[] Looks, TimeSpan PauseLength);
 }

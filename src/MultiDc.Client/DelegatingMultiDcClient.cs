@@ -148,6 +148,12 @@ public abstract class DelegatingMultiDcClient : IMultiDcClient, IBindableClient
         Inner.FindCutAsync(keyspaces, timeout, cancellationToken);
 
     /// <inheritdoc/>
+    public virtual Task<KeyspaceSnapshot> ReadSnapshotAsync(
+        string keyspace, ReadOnlyMemory<byte> prefix, SnapshotOptions? options = null, TimeSpan? timeout = null,
+        CancellationToken cancellationToken = default) =>
+        Inner.ReadSnapshotAsync(keyspace, prefix, options, timeout, cancellationToken);
+
+    /// <inheritdoc/>
     public virtual Task<WriteResult> CreateKeyspaceAsync(string keyspace, int shardCount, CancellationToken cancellationToken = default) =>
         Inner.CreateKeyspaceAsync(keyspace, shardCount, cancellationToken);
 

@@ -130,7 +130,8 @@ public interface IMultiDcClient
 
     /// <summary>
     /// Returns all entries with a prefix, in key order. Each page of each shard is a linearizable read, but the whole scan is not a
-    /// snapshot: entries that are written during the scan may be missing. A prefix with a whole <c>{tag}</c> asks only one shard.
+    /// snapshot: entries that are written during the scan may be missing. For a snapshot, use <see cref="ReadSnapshotAsync"/>. A prefix
+    /// with a whole <c>{tag}</c> asks only one shard.
     /// </summary>
     /// <param name="keyspace">The keyspace.</param>
     /// <param name="prefix">The prefix. Empty: all keys.</param>
@@ -302,7 +303,7 @@ public interface IMultiDcClient
     /// is in it completely or not at all. Backups use it. If keys keep changing, writes wait meanwhile, for at most two seconds at a time.
     /// That needs the right to write the keyspaces. A class that wraps a client must pass this call on, or it is rejected.
     /// </summary>
-    /// <param name="keyspaces">Keyspaces with <see cref="KeyspaceDescriptor.HasTransactions"/>.</param>
+    /// <param name="keyspaces">The keyspaces. Those with registers are rejected.</param>
     /// <param name="timeout">The time limit for each request. Null: <see cref="MultiDcClientOptions.DefaultTimeout"/>.</param>
     /// <param name="cancellationToken">Cancels the call, which then throws <see cref="OperationCanceledException"/>.</param>
     Task<KeyspaceCut> FindCutAsync(
@@ -311,6 +312,26 @@ public interface IMultiDcClient
             RejectionReason.InvalidArgument,
             $"{GetType().Name} cannot take a consistent snapshot. Make it forward {nameof(FindCutAsync)}, or use the client that it "
             + "wraps"));
+
+    /// <summary>
+    /// Reads all entries with a prefix as they were at one instant during the call, and returns a token from which to watch them. See
+    /// <see cref="MultiDcKeyspace.ReadSnapshotAsync"/>. A class that wraps a client must forward this call, or it is rejected.
+    /// </summary>
+    /// <param name="keyspace">The keyspace.</param>
+    /// <param name="prefix">The prefix. Empty: all keys.</param>
+    /// <param name="options">The memory limit, and whether writes may be paused. Null: the defaults.</param>
+    /// <param name="timeout">
+    /// The timeout of each request. After this time, the call also no longer starts over. Null:
+    /// <see cref="MultiDcClientOptions.DefaultTimeout"/>.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the call, which then throws <see cref="OperationCanceledException"/>.</param>
+    /// <exception cref="MultiDcUnavailableException">There is no snapshot, for the reason that the exception gives.</exception>
+    Task<KeyspaceSnapshot> ReadSnapshotAsync(
+        string keyspace, ReadOnlyMemory<byte> prefix, SnapshotOptions? options = null, TimeSpan? timeout = null,
+        CancellationToken cancellationToken = default) =>
+        Task.FromException<KeyspaceSnapshot>(new MultiDcUnavailableException(
+            RejectionReason.InvalidArgument,
+            $"{GetType().Name} cannot read a snapshot. Make it forward {nameof(ReadSnapshotAsync)}, or use the client that it wraps"));
 
     /// <summary>Creates a keyspace.</summary>
     /// <param name="keyspace">The name, see <see cref="Names"/>.</param>

@@ -15,24 +15,20 @@ internal sealed partial class MultiDcClient
         foreach (var name in keyspaces)
         {
             var (found, unknown) = await ring.FindAsync(name, patience, cancellationToken).ConfigureAwait(false);
-
-            // An operator may just have turned transactions on.
-            if (found is { HasTransactions: false } && await ring.RefreshAsync(cancellationToken).ConfigureAwait(false) is not null)
+            if (found is null)
             {
-                (found, unknown) = await ring.FindAsync(name, patience, cancellationToken).ConfigureAwait(false);
+                return KeyspaceCut.Refused(unknown!.Reason, unknown.Detail);
             }
 
-            if (found is not { HasTransactions: true })
+            if (found.HasRegisters)
             {
-                return found is null ? KeyspaceCut.Refused(unknown!.Reason, unknown.Detail)
-                    : KeyspaceCut.Refused(RejectionReason.InvalidArgument,
-                        $"keyspace '{name}' has no transactions, so it does not support consistent snapshots (cuts)");
+                return KeyspaceCut.Refused(RejectionReason.InvalidArgument, RegisterLimits.DescribeLack(name, "consistent snapshots"));
             }
 
             descriptors.Add(found);
         }
 
-        var search = new CutSearch(descriptors, AskAsync, time, jitter);
+        var search = new CutSearch(descriptors, LookAsync, time, jitter);
         var cut = await Disposal.OrEndedAsync(stop => search.RunAsync(patience, stop), router.Ended, cancellationToken)
             .ConfigureAwait(false);
         if (cut.Rejection is { Reason: RejectionReason.UnknownKeyspace })
@@ -47,12 +43,13 @@ internal sealed partial class MultiDcClient
         }
 
         return cut;
+    }
 
-        Task<ScanReply> AskAsync(KeyspaceDescriptor keyspace, int number, CutStep step, TimeSpan limit, CancellationToken stop)
-        {
-            var shard = keyspace.ShardAt(number);
-            var places = ring.FindPlaces(shard) is { Count: > 0 } now ? now : keyspace.FullPlaces;
-            return router.ScanAsync(shard, places, new(default, null, 1, default) { Cut = step }, limit, stop);
-        }
+    private Task<ScanReply> LookAsync(
+        KeyspaceDescriptor keyspace, int number, ScanRequest step, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        var shard = keyspace.ShardAt(number);
+        var places = ring.FindPlaces(shard) is { Count: > 0 } now ? now : keyspace.FullPlaces;
+        return router.ScanAsync(shard, places, step, timeout, cancellationToken);
     }
 }

@@ -298,7 +298,7 @@ internal sealed partial class MultiDcClient
         }
     }
 
-    private static bool MayHave(KeyspaceDescriptor descriptor, int number, ScanRequest request)
+    internal static bool MayHave(KeyspaceDescriptor descriptor, int number, ScanRequest request)
     {
         if (descriptor.Partitioning == Partitioning.Hash)
         {

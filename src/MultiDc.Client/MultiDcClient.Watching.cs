@@ -131,10 +131,8 @@ internal sealed partial class MultiDcClient
             throw new MultiDcUnavailableException(RejectionReason.InvalidArgument, wrong);
         }
 
-        var context = new ShardWatchContext(
-            links, ring, detours, options.Watch, options.Router.AttemptTimeout, WaitTime.Finite(options.DefaultTimeout), timeout, time,
-            jitter);
-        var pageBytes = Math.Clamp(WaitingBytes / shards.Length, MinPageBytes, MaxPageBytes);
+        var context = NewWatchContext(timeout);
+        var pageBytes = WatchPageBytesOf(shards.Length);
         var watches = shards.ToDictionary(
             static number => number,
             number => new ShardWatch(descriptor.ShardAt(number), descriptor.FullPlaces, filter, from?.RevisionOf(number), pageBytes, context));
@@ -154,8 +152,13 @@ internal sealed partial class MultiDcClient
         }
     }
 
+    private ShardWatchContext NewWatchContext(TimeSpan? timeout) => new(
+        links, ring, detours, options.Watch, options.Router.AttemptTimeout, WaitTime.Finite(options.DefaultTimeout), timeout, time, jitter);
+
+    private static int WatchPageBytesOf(int shards) => Math.Clamp(WaitingBytes / shards, MinPageBytes, MaxPageBytes);
+
     // If a prefix contains a whole tag, all keys with that prefix share the tag.
-    private static bool IsOfOneShard(KeyspaceDescriptor keyspace, WatchFilter filter) =>
+    internal static bool IsOfOneShard(KeyspaceDescriptor keyspace, WatchFilter filter) =>
         !filter.IsPrefix || (keyspace.Partitioning == Partitioning.Hash && HashRange.PartitionOf(filter.Bytes.Span).Length < filter.Bytes.Length);
 
     private static string? DescribeProblem(WatchToken? from, KeyspaceDescriptor descriptor, int[] shards) => from is null ? null

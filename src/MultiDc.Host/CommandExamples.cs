@@ -41,6 +41,7 @@ internal static class CommandExamples
         multidc batch --if 'absent {o}paid' --then 'put {o}paid yes' --then 'add {o}count 1'
         multidc batch --then 'add requests/ada 1 ttl 1m'
         multidc scan cart/ --limit 10
+        multidc scan account/ --snapshot --may-pause-writes
         multidc watch --prefix cart/
         multidc watch greeting --limit 1
         multidc lock migration -- ./migrate.sh --all

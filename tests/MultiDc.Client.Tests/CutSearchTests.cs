@@ -12,6 +12,7 @@ public sealed class CutSearchTests
     private readonly FakeTimeProvider time = new();
     private readonly List<(CutStep Step, DateTimeOffset At)> rounds = [];
     private readonly List<string> resumed = [];
+    private readonly List<ScanRequest> requests = [];
     private TimeSpan roundTime = TimeSpan.FromMilliseconds(100);
     private Func<ShardId, CutStep, ScanReply> answer = static (_, _) => Look(1, 1);
 
@@ -126,23 +127,87 @@ public sealed class CutSearchTests
             return Look(rounds.Count, rounds.Count);
         };
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => FindAsync(stop.Token));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => FindAsync(null, stop.Token));
         Assert.Equal(3, resumed.Count);
     }
+
+    [Fact]
+    public async Task A_prefix_in_one_shard_needs_one_look_without_intents_however_busy_it_is()
+    {
+        answer = (_, _) => Look(rounds.Count, rounds.Count < 3 ? null : rounds.Count);
+        var cut = await FindAsync(new("a/"u8.ToArray(), [0], MayPause: false));
+
+        Assert.Equal(3UL, cut.Revisions[0].RevisionOf(0)!.Value.Value);
+        Assert.Equal([null, 1, 2], requests.Select(static request => request.LookedAt?.Value));
+        Assert.All(requests, static request => Assert.Equal("a/"u8, request.Prefix.Span));
+    }
+
+    [Fact]
+    public async Task A_search_that_may_not_pause_outlasts_a_burst_but_refuses_constant_changes()
+    {
+        var scope = new CutScope(default, [0, 1], MayPause: false);
+        answer = (_, _) => Look(rounds.Count, Math.Min(rounds.Count, 12));
+        Assert.Null((await FindAsync(scope)).Rejection);
+
+        answer = (_, _) => Look(rounds.Count, rounds.Count);
+        var refusal = (await FindAsync(scope)).Rejection!;
+        Assert.Equal((RejectionReason.Overloaded, 0), (refusal.Reason, Pauses));
+        Assert.Contains("MayPauseWrites", refusal.Detail, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_search_waits_for_a_reported_rest_and_not_much_longer()
+    {
+        var restEnd = time.GetUtcNow() + TimeSpan.FromSeconds(3);
+        answer = (shard, _) => Busy(shard.Number == 1 ? restEnd - time.GetUtcNow() : TimeSpan.Zero, IsPaused);
+
+        Assert.Null((await FindAsync()).Rejection);
+        Assert.InRange(rounds.Single(static round => round.Step == CutStep.Pause).At, restEnd, restEnd + TimeSpan.FromSeconds(1));
+    }
+
+    [Fact]
+    public async Task A_snapshot_does_not_wait_for_a_rest_beyond_its_timeout()
+    {
+        answer = (_, _) => Busy(TimeSpan.FromSeconds(8), isPaused: false);
+        var refusal = (await FindAsync(new(default, [0, 1], MayPause: true))).Rejection!;
+
+        Assert.Equal((RejectionReason.Overloaded, 0), (refusal.Reason, Pauses));
+        Assert.Contains("raise the timeout", refusal.Detail, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_pause_ends_at_once_if_a_leader_does_not_take_part_and_is_retried_more_often()
+    {
+        answer = (shard, _) => Busy(TimeSpan.Zero, IsPaused && (shard.Number == 0 || Pauses > CutSearch.MostPauses));
+
+        Assert.Null((await FindAsync()).Rejection);
+        Assert.Equal(
+            [CutStep.Pause, CutStep.Look, CutStep.Resume],
+            rounds.Select(static round => round.Step).SkipWhile(static step => step != CutStep.Pause).Take(3));
+    }
+
+    // A shard that changes in every round unless it is paused, and reports its pause and its rest.
+    private ScanReply Busy(TimeSpan rest, bool isPaused) => Look(rounds.Count, isPaused ? 0 : rounds.Count) with
+    {
+        IsPaused = isPaused,
+        RestsFor = rest > TimeSpan.Zero ? rest : TimeSpan.Zero,
+    };
 
     private static ScanReply Look(int revision, int? unchangedSince) =>
         new([], false, null, new((ulong)revision)) { UnchangedSince = unchangedSince is { } since ? new((ulong)since) : null };
 
     private static ScanReply Refused(RejectionReason reason) => new([], false, new(reason, "no"));
 
-    private async Task<KeyspaceCut> FindAsync(CancellationToken cancellationToken = default)
+    private async Task<KeyspaceCut> FindAsync(CutScope? scope = null, CancellationToken cancellationToken = default)
     {
-        var search = new CutSearch(Keyspaces, AskAsync, time, static () => 0.5);
+        var search = new CutSearch(scope is null ? Keyspaces : Keyspaces[..1], AskAsync, time, static () => 0.5, scope);
         return (await time.DriveAsync(() => search.RunAsync(TimeSpan.FromSeconds(5), cancellationToken), TimeSpan.FromMinutes(2))).Result;
     }
 
-    private Task<ScanReply> AskAsync(KeyspaceDescriptor keyspace, int number, CutStep step, TimeSpan timeout, CancellationToken stop)
+    private Task<ScanReply> AskAsync(KeyspaceDescriptor keyspace, int number, ScanRequest request, TimeSpan timeout, CancellationToken stop)
     {
+        var step = request.Cut;
+        requests.Add(request);
         if (stop.IsCancellationRequested)
         {
             return Task.FromCanceled<ScanReply>(stop);

@@ -38,4 +38,7 @@ internal static class Cut
     /// </remarks>
     public static bool IsExact(IReadOnlyList<ScanReply> first, IReadOnlyList<ScanReply> second) => first.Zip(second).All(static looks =>
         looks.First.Rejection is null && looks.Second.UnchangedSince is { } since && since.Value <= looks.First.Revision.Value);
+
+    /// <summary>True if one look is a cut of keys that are all in its shard: without an intent, the shard has their true values.</summary>
+    public static bool IsExact(ScanReply only) => only is { Rejection: null, UnchangedSince: not null };
 }

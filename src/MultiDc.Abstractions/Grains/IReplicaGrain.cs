@@ -340,6 +340,13 @@ public sealed record ScanRequest : ITicketedRequest
     [Id(14)]
     internal bool AllowsFollower { get; init; }
 
+    /// <summary>
+    /// For a <see cref="CutStep"/> with a prefix: the revision of the previous look. Silos up to release 0.5.0 ignore this and the prefix,
+    /// and answer for all keys of the shard.
+    /// </summary>
+    [Id(15)]
+    internal Revision? LookedAt { get; init; }
+
     /// <summary>True to ask for <see cref="ScanReply.Trackers"/>.</summary>
     [Id(17)]
     internal bool ReportsTrackers { get; init; }
@@ -369,7 +376,9 @@ public sealed record ScanReply(
     [Id(4)]
     public bool IsBackwards { get; init; }
 
-    /// <summary>For a <see cref="CutStep"/>: no key has changed after this revision. Null if an intent may change one.</summary>
+    /// <summary>
+    /// For a <see cref="CutStep"/>: no key with the prefix has changed after this revision. Null if an intent may change one.
+    /// </summary>
     [Id(5)]
     internal Revision? UnchangedSince { get; init; }
 
@@ -380,6 +389,14 @@ public sealed record ScanReply(
     /// <summary>The answer to <see cref="ScanRequest.Split"/>.</summary>
     [Id(7)]
     internal SplitMessage? Split { get; init; }
+
+    /// <summary>For a <see cref="CutStep"/>: the time until the leader will pause writes again. Null up to release 0.5.0.</summary>
+    [Id(8)]
+    internal TimeSpan? RestsFor { get; init; }
+
+    /// <summary>For a <see cref="CutStep"/>: true if the leader is pausing writes. Always false up to release 0.5.0.</summary>
+    [Id(9)]
+    internal bool IsPaused { get; init; }
 
     /// <summary>The trackers whose index prefixes overlap the scan's, at the page's revision. Null from silos up to release 0.5.0.</summary>
     [Id(10)]

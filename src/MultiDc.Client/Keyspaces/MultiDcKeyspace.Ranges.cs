@@ -6,8 +6,8 @@ namespace MultiDc.Client;
 public sealed partial class MultiDcKeyspace
 {
     /// <summary>
-    /// Returns all entries with a prefix, in key order. A prefix with a whole <c>{tag}</c> asks only one shard. A scan is not a snapshot,
-    /// see <see cref="IMultiDcClient.ScanAsync"/>.
+    /// Returns all entries with a prefix, in key order. A prefix with a whole <c>{tag}</c> asks only one shard. A scan can mix older and
+    /// newer values, unlike <see cref="ReadSnapshotAsync"/>.
     /// </summary>
     public IAsyncEnumerable<KeyValueEntry> ScanAsync(string prefix, CancellationToken cancellationToken = default) =>
         ScanAsync(KeyInterval.OfPrefix(prefix), cancellationToken);
@@ -28,6 +28,37 @@ public sealed partial class MultiDcKeyspace
     /// <exception cref="ValueFormatException">A value cannot be converted to this type.</exception>
     public IAsyncEnumerable<ValueEntry<T>> ScanValuesAsync<T>(string prefix, CancellationToken cancellationToken = default) =>
         ScanAsync(prefix, cancellationToken).Select(entry => new ValueEntry<T>(ValueOf<T>(entry)!, entry));
+
+    /// <summary>
+    /// Reads all entries with a prefix as they were at one instant during the call. A watch of the prefix that starts after
+    /// <see cref="KeyspaceSnapshot.Token"/> reports exactly the later changes.
+    /// </summary>
+    /// <remarks>
+    /// The call requires the <c>read</c> permission on the prefix, and holds all entries in memory. It starts over if the keyspace is split
+    /// or the replicas lose their recent changes, until the handle's timeout has elapsed.
+    /// </remarks>
+    /// <param name="prefix">The prefix. Empty: all keys.</param>
+    /// <param name="options">The memory limit, and whether writes may be paused. Null: the defaults.</param>
+    /// <param name="cancellationToken">Cancels the call, which then throws <see cref="OperationCanceledException"/>.</param>
+    /// <exception cref="MultiDcRejectedException">
+    /// With <see cref="RejectionReason.Overloaded"/> if the keys keep changing and <see cref="SnapshotOptions.MayPauseWrites"/> is not set,
+    /// with <see cref="RejectionReason.LimitReached"/> if <see cref="SnapshotOptions.MaxBytes"/> is exceeded, and with
+    /// <see cref="RejectionReason.InvalidArgument"/> for a keyspace of registers.
+    /// </exception>
+    public async Task<KeyspaceSnapshot> ReadSnapshotAsync(
+        string prefix, SnapshotOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(prefix);
+        try
+        {
+            return await Client.ReadSnapshotAsync(Name, UnicodeText.ToBytes(prefix), options, settings.Timeout, cancellationToken)
+                .ConfigureAwait(false);
+        }
+        catch (MultiDcUnavailableException exception)
+        {
+            throw exception.ToException(Name, prefix);
+        }
+    }
 
     /// <summary>Counts the keys with a prefix. No value crosses the network.</summary>
     public Task<long> CountAsync(string prefix, CancellationToken cancellationToken = default) =>

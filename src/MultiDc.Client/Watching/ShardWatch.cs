@@ -63,13 +63,26 @@ internal sealed class ShardWatch
     /// <exception cref="MultiDcUnavailableException">
     /// The shard was unreachable for too long, or the request can never be served.
     /// </exception>
-    public async Task<WatchReply> NextAsync(CancellationToken cancellationToken)
+    public Task<WatchReply> NextAsync(CancellationToken cancellationToken) => NextAsync(mayWait: true, cancellationToken);
+
+    /// <summary>
+    /// Like <see cref="NextAsync(CancellationToken)"/>, but from the given revision, or from now if that is null. The replica does not wait
+    /// for changes. If it has not reached the revision, it catches up with its leader first.
+    /// </summary>
+    public Task<WatchReply> PollAsync(Revision? after, CancellationToken cancellationToken)
+    {
+        After = after;
+        servedAt = context.Time.GetTimestamp();
+        return NextAsync(mayWait: false, cancellationToken);
+    }
+
+    private async Task<WatchReply> NextAsync(bool mayWait, CancellationToken cancellationToken)
     {
         var (returnedUpTo, isLastRound) = (After.GetValueOrDefault(), false);
         while (true)
         {
             Follow(context.Ring.FindPlaces(shard));
-            var reply = await AskAsync(cancellationToken).ConfigureAwait(false);
+            var reply = await AskAsync(mayWait, cancellationToken).ConfigureAwait(false);
             if (reply.IsDrained)
             {
                 return reply;
@@ -132,7 +145,7 @@ internal sealed class ShardWatch
     private ReplicaChoice NewChoice(ReplicaPlace? first) =>
         new([.. replicas.OrderBy(DistanceOf)], IsUp, context.Settings.ReturnPeriod, context.Time, first);
 
-    private async Task<WatchReply> AskAsync(CancellationToken cancellationToken)
+    private async Task<WatchReply> AskAsync(bool mayWait, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         var replica = choice.Current;
@@ -142,7 +155,7 @@ internal sealed class ShardWatch
         }
 
         var answerTime = context.AnswerTime + (2 * link.RoundTripTime.GetValueOrDefault());
-        var patience = choice.IsServing ? PatienceFor(answerTime) : TimeSpan.Zero;
+        var patience = mayWait && choice.IsServing ? PatienceFor(answerTime) : TimeSpan.Zero;
         var (lost, askedAt) = (link.Lost, context.Time.GetTimestamp());
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(lost, cancellationToken);
         try

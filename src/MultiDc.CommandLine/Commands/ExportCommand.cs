@@ -35,6 +35,8 @@ internal static class ExportCommand
         format.AcceptOnlyFromAmong("csv", "jsonl");
         var keyspace = ClientCommand.KeyspaceOption();
         var command = new Command("export", Description) { prefix, format, keyspace };
+        var snapshot = new SnapshotArguments();
+        snapshot.AddTo(command);
         var connecting = new ConnectOptions(surroundings);
         return command.Connected(surroundings, connecting, parsed => async (work, cancellationToken) =>
         {
@@ -51,7 +53,9 @@ internal static class ExportCommand
             try
             {
                 var beginning = Encoding.UTF8.GetBytes(parsed.GetRequiredValue(prefix));
-                var entries = work.Client.ScanAsync(parsed.GetRequiredValue(keyspace), beginning, work.Timeout, cancellationToken);
+                var name = parsed.GetRequiredValue(keyspace);
+                var entries = await OpenAsync(work, name, beginning, snapshot.OptionsOf(parsed), cancellationToken)
+                    .ConfigureAwait(false);
                 await foreach (var entry in entries.ConfigureAwait(false))
                 {
                     if (!Utf8.IsValid(entry.Key.Span) || !Utf8.IsValid(entry.Value.Span))
@@ -92,5 +96,18 @@ internal static class ExportCommand
                 : throw new CommandException(
                     ExitCode.BadInputFile, $"{Counted.Of(leftOut, "key")} left out, because CSV and JSON have only text");
         });
+    }
+
+    private static async Task<IAsyncEnumerable<KeyValueEntry>> OpenAsync(
+        ClientWork work, string keyspace, ReadOnlyMemory<byte> prefix, SnapshotOptions? options, CancellationToken cancellationToken)
+    {
+        if (options is null)
+        {
+            return work.Client.ScanAsync(keyspace, prefix, work.Timeout, cancellationToken);
+        }
+
+        var snapshot = await work.Client.ReadSnapshotAsync(keyspace, prefix, options, work.Timeout, cancellationToken)
+            .ConfigureAwait(false);
+        return snapshot.Entries.ToAsyncEnumerable();
     }
 }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text;
+using MultiDc.Client;
 using MultiDc.CommandLine.Output;
 
 namespace MultiDc.CommandLine.Commands;
@@ -24,16 +25,48 @@ internal static class ScanCommand
         limit.RequireRange(1, long.MaxValue);
         var token = TokenOption();
         var keyspace = ClientCommand.KeyspaceOption();
-        return new Command(
+        var command = new Command(
             "scan",
-            "Print keys and values in key order, separated by a tab. The scan reads one page at a time. Each page is up to date, but "
-            + "together the pages are not a consistent snapshot.") { prefix, limit, token, keyspace }
-            .Connected(surroundings, parsed =>
-            {
-                var begun = parsed.GetValue(token);
-                var from = parsed.GetValue(prefix) is { } text ? Encoding.UTF8.GetBytes(text) : begun?.Prefix ?? default;
-                return (work, cancellationToken) => ScanAsync(work, parsed.GetRequiredValue(keyspace), from, parsed.GetValue(limit) ?? long.MaxValue, begun, cancellationToken);
-            });
+            "Print keys and values in key order, separated by a tab. The scan reads one page at a time, so it can mix older and newer "
+            + "values. With --snapshot, it prints the keys of one instant, and then a token for 'multidc watch --from'.")
+        {
+            prefix, limit, token, keyspace,
+        };
+        var snapshot = new SnapshotArguments();
+        snapshot.AddTo(command, limit, token);
+        return command.Connected(surroundings, parsed =>
+        {
+            var begun = parsed.GetValue(token);
+            var from = parsed.GetValue(prefix) is { } text ? Encoding.UTF8.GetBytes(text) : begun?.Prefix ?? default;
+            var name = parsed.GetRequiredValue(keyspace);
+            return (work, cancellationToken) => snapshot.OptionsOf(parsed) is { } options
+                ? ReadSnapshotAsync(work, name, from, options, cancellationToken)
+                : ScanAsync(work, name, from, parsed.GetValue(limit) ?? long.MaxValue, begun, cancellationToken);
+        });
+    }
+
+    private static async Task<ExitCode> ReadSnapshotAsync(
+        ClientWork work, string keyspace, ReadOnlyMemory<byte> prefix, SnapshotOptions options, CancellationToken cancellationToken)
+    {
+        KeyspaceSnapshot snapshot;
+        try
+        {
+            snapshot = await work.Client.ReadSnapshotAsync(keyspace, prefix, options, work.Timeout, cancellationToken)
+                .ConfigureAwait(false);
+        }
+        catch (MultiDcUnavailableException exception)
+        {
+            work.Results.ScanRefused(exception.Reason, exception.Message);
+            return Outcomes.ExitCodeOf(exception.Reason);
+        }
+
+        foreach (var entry in snapshot.Entries)
+        {
+            work.Results.Entry(entry);
+        }
+
+        work.Results.SnapshotEnded(snapshot.Token);
+        return ExitCode.Done;
     }
 
     private static async Task<ExitCode> ScanAsync(ClientWork work, string keyspace, ReadOnlyMemory<byte> prefix, long limit, ScanToken? token, CancellationToken cancellationToken)

@@ -39,6 +39,9 @@ internal interface IResultWriter
     /// <summary>A scan has come to its limit; with the token, if there is one, another goes on behind it.</summary>
     void ScanStopped(ScanToken? token);
 
+    /// <summary>All entries of a snapshot were written. A watch from the token reports the later changes.</summary>
+    void SnapshotEnded(WatchToken token);
+
     /// <summary>A scan or watch cannot go on; what was told before is valid but not all.</summary>
     void ScanRefused(RejectionReason reason, string detail);
 

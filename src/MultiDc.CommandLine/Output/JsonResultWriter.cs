@@ -362,6 +362,8 @@ internal sealed class JsonResultWriter(TextWriter output) : IResultWriter
         }
     }
 
+    public void SnapshotEnded(WatchToken token) => Line(json => json.WriteString("token", token.ToString()));
+
     public void ScanRefused(RejectionReason reason, string detail) => Line(json =>
     {
         json.WriteString("outcome", "rejected");

@@ -128,6 +128,8 @@ internal sealed class PlainResultWriter(TextWriter output, TextWriter error, boo
         }
     }
 
+    public void SnapshotEnded(WatchToken token) => error.WriteLine($"watch later changes with --from {token}");
+
     public void ScanRefused(RejectionReason reason, string detail) => Refused(reason, detail);
 
     public void Status(RingSnapshot? ring, IReadOnlyList<ReplicaStatus> replicas, SystemSecurity security, StatusVerdict? verdict = null)

@@ -3,8 +3,8 @@ using MultiDc.Grains;
 namespace MultiDc.Server.Pump;
 
 /// <summary>
-/// A short time in which a leader begins no change of keys, so that a backup finds a <see cref="Cut"/>. It is only in memory, and nothing
-/// relies on it: the looks are the proof. Any thread may use it.
+/// A short time in which a leader begins no change of keys, so that a backup or a snapshot finds a <see cref="Cut"/>. It is only in
+/// memory, and nothing relies on it: the looks are the proof. Any thread may use it.
 /// </summary>
 internal sealed class WritePause(TimeProvider time)
 {
@@ -19,12 +19,39 @@ internal sealed class WritePause(TimeProvider time)
     /// <summary>Completes if it is ended early.</summary>
     public Task Ended => last?.Ended.Task ?? Task.CompletedTask;
 
+    /// <summary>Does what a step of a cut asks for. A look changes nothing.</summary>
+    public void Take(ScanRequest step)
+    {
+        switch (step.Cut)
+        {
+            case CutStep.Pause:
+                Begin();
+                break;
+            case CutStep.Prolong:
+                Prolong();
+                break;
+            case CutStep.Resume:
+                End();
+                break;
+        }
+    }
+
+    /// <summary>Adds to a look whether the pause is on, or how long the leader still rests from the last one.</summary>
+    public ScanReply AddTo(ScanReply look)
+    {
+        lock (access)
+        {
+            var isOn = IsOn;
+            return look with { IsPaused = isOn, RestsFor = isOn ? TimeSpan.Zero : FindTimeUntilNext() };
+        }
+    }
+
     /// <summary>Begins a pause, unless one is on or has just ended.</summary>
     public void Begin()
     {
         lock (access)
         {
-            if (last is not { } span || time.GetElapsedTime(span.BegunAt) >= span.Length * (1 + Cut.RestsOfPause))
+            if (FindTimeUntilNext() == TimeSpan.Zero)
             {
                 last = new(time.GetTimestamp(), Cut.MaxPause, new(TaskCreationOptions.RunContinuationsAsynchronously));
             }
@@ -53,6 +80,17 @@ internal sealed class WritePause(TimeProvider time)
                 span.Ended.SetResult();
             }
         }
+    }
+
+    private TimeSpan FindTimeUntilNext()
+    {
+        if (last is not { } span)
+        {
+            return TimeSpan.Zero;
+        }
+
+        var left = (span.Length * (1 + Cut.RestsOfPause)) - time.GetElapsedTime(span.BegunAt);
+        return left > TimeSpan.Zero ? left : TimeSpan.Zero;
     }
 
     private sealed record Span(long BegunAt, TimeSpan Length, TaskCompletionSource Ended);

@@ -194,7 +194,7 @@ internal sealed class ClientRequests(
 
     public async Task<ScanReply> ScanAsync(ScanRequest request)
     {
-        activation.Running?.Transactions.Reads.PauseOrResume(request.Cut);
+        activation.Running?.Transactions.Reads.PauseOrResume(request);
         var pump = Pump;
         var first = await ReadAsync(
             (held, state) => held.ScanAsync(state, request),

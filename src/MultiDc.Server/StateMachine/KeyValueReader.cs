@@ -57,15 +57,6 @@ internal static class KeyValueReader
         return new(entries, false, null, new(view.Applied.Value)) { IsBackwards = request.Backwards };
     }
 
-    /// <summary>True if the request is a step of a <see cref="Cut"/>, so that <see cref="Look"/> answers it.</summary>
-    public static bool IsLook(ScanRequest request) => request.Cut != CutStep.None;
-
-    public static ScanReply Look(IReplicaState state, OpenTransactions open, LogIndex lastChange) =>
-        new([], false, null, new(state.Applied.Value))
-        {
-            UnchangedSince = open.ListWritten().Length == 0 ? new(lastChange.Value) : null,
-        };
-
     /// <summary>True if the key is in what is left of a scan.</summary>
     public static bool Covers(ScanRequest request, ReadOnlySpan<byte> key) => key.StartsWith(request.Prefix.Span)
         && (request.After is not { } after || key.SequenceCompareTo(after.Span) > 0)

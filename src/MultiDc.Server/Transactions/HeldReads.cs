@@ -90,26 +90,18 @@ internal sealed class HeldReads(TransactionSetup setup, TransactionWaits waiting
     }
 
     /// <summary>Begins or ends the pause of writes that a scan asks for. It comes before the scan reads.</summary>
-    public void PauseOrResume(CutStep step)
+    public void PauseOrResume(ScanRequest step)
     {
-        if (step == CutStep.Pause && setup.Pump.Status.Role == RaftRole.Leader)
+        if (step.Cut != CutStep.Pause || setup.Pump.Status.Role == RaftRole.Leader)
         {
-            setup.Pump.Pause.Begin();
-        }
-        else if (step == CutStep.Prolong)
-        {
-            setup.Pump.Pause.Prolong();
-        }
-        else if (step == CutStep.Resume)
-        {
-            setup.Pump.Pause.End();
+            setup.Pump.Pause.Take(step);
         }
     }
 
     /// <summary>Reads a page or one look of a <see cref="Cut"/> from a fresh state, or says that it must wait.</summary>
     public async ValueTask<ScanReply> ScanAsync(IReplicaState state, ScanRequest request) =>
-        KeyValueReader.IsLook(request) && setup.Pump.Split.Refusal is null
-        ? KeyValueReader.Look(state, Open, setup.Pump.LastChange)
+        CutLook.IsLook(request) && setup.Pump.Split.Refusal is null
+        ? setup.Pump.Pause.AddTo(CutLook.Answer(request, state.Applied, Open, setup.Pump.LastChange, setup.Pump.History))
         : (await ReadPageAsync(state, request)).Page;
 
     /// <summary>Completes a result of <see cref="ScanAsync"/>.</summary>

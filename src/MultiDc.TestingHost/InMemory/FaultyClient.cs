@@ -126,6 +126,13 @@ internal class FaultyClient(MultiDcClient real, ClientFaults faults) : Delegatin
             : Inner.FindCutAsync(names, timeout, cancellationToken);
     }
 
+    public override async Task<KeyspaceSnapshot> ReadSnapshotAsync(
+        string keyspace, ReadOnlyMemory<byte> prefix, SnapshotOptions? options, TimeSpan? timeout, CancellationToken cancellationToken)
+    {
+        ThrowIfRejected(keyspace, prefix);
+        return await Inner.ReadSnapshotAsync(keyspace, prefix, options, timeout, cancellationToken).ConfigureAwait(false);
+    }
+
     public override Task<WriteResult> CreateKeyspaceAsync(string keyspace, int shardCount, CancellationToken cancellationToken) =>
         ChangeRingAsync(() => Inner.CreateKeyspaceAsync(keyspace, shardCount, cancellationToken));
 

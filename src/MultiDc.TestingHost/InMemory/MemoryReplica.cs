@@ -16,10 +16,19 @@ internal sealed class MemoryReplica(MemorySystem system, ReplicaAddress address)
             ? new(opened.Session, opened.Result)
             : new(null, new Rejected(RejectionReason.UnknownKeyspace, Dropped)));
 
-    public Task<WriteResult> WriteAsync(WriteRequest request) => Task.FromResult(Write(request));
+#pragma warning disable ORLEANS0014 // This class only has a grain's interface. It runs in no silo.
+    public async Task<WriteResult> WriteAsync(WriteRequest request)
+    {
+        await WaitWhilePausedAsync().ConfigureAwait(false);
+        return Write(request);
+    }
 
-    public Task<WriteManyReply> WriteManyAsync(WriteManyRequest request) =>
-        Task.FromResult(new WriteManyReply([.. request.Writes.Select(Write)]));
+    public async Task<WriteManyReply> WriteManyAsync(WriteManyRequest request)
+    {
+        await WaitWhilePausedAsync().ConfigureAwait(false);
+        return new([.. request.Writes.Select(Write)]);
+    }
+#pragma warning restore ORLEANS0014
 
     public Task<ReadResult> ReadAsync(Grains.ReadRequest request) => Task.FromResult(Read(request.Key, ReadLevelKind.Linearizable));
 
@@ -35,8 +44,8 @@ internal sealed class MemoryReplica(MemorySystem system, ReplicaAddress address)
 
     public Task<ScanReply> ScanAsync(ScanRequest request) => Task.FromResult(
         system.Find(address.Shard) is not (_, var shard) ? new([], false, NotServed)
-        : !KeyValueReader.IsLook(request) ? shard.Read(state => KeyValueReader.ScanAsync(state, request))
-        : shard.Look());
+        : !CutLook.IsLook(request) ? shard.Read(state => KeyValueReader.ScanAsync(state, request))
+        : shard.Look(request));
 
     public Task<LeaseReply> ReadLeaseAsync(LeaseReadRequest request) =>
         Task.FromResult(system.Find(address.Shard)?.Shard.ReadLease(request.Lease) ?? new(null, NotServed));
@@ -84,6 +93,8 @@ internal sealed class MemoryReplica(MemorySystem system, ReplicaAddress address)
     }
 
     public Task<bool> TransferLeadershipAsync(DatacenterId to) => Task.FromResult(false);
+
+    private Task WaitWhilePausedAsync() => system.Find(address.Shard)?.Shard.WaitWhilePausedAsync() ?? Task.CompletedTask;
 
     private WriteResult Write(WriteRequest request) =>
         system.Find(address.Shard) is not var (keyspace, shard) ? new Rejected(RejectionReason.UnknownKeyspace, Dropped)

@@ -23,6 +23,9 @@ internal sealed class MemoryShard : IDisposable
     private readonly LeaseClock leases;
     private readonly ITimer timer;
     private readonly long startedAt;
+
+    // On the real clock, like the client's timeouts, so that no write waits for the test's clock.
+    private readonly WritePause pause = new(TimeProvider.System);
     private (SessionId Id, ulong Sequence) own;
     private bool isDisposed;
 
@@ -80,8 +83,21 @@ internal sealed class MemoryShard : IDisposable
 
     public TReply Read<TReply>(Func<IReplicaState, ValueTask<TReply>> read) => Run(() => ResultOf(read(state)));
 
-    /// <summary>One look of a cut. Writes are never paused: looks follow each other too closely to need that.</summary>
-    public ScanReply Look() => Run(() => KeyValueReader.Look(state, machine.Open, machine.LastChange));
+    /// <summary>Takes one step of a cut.</summary>
+    public ScanReply Look(ScanRequest request)
+    {
+        pause.Take(request);
+        return Run(() => pause.AddTo(CutLook.Answer(request, state.Applied, machine.Open, machine.LastChange, History)));
+    }
+
+    /// <summary>Completes when no cut pauses the writes of clients.</summary>
+    public async Task WaitWhilePausedAsync()
+    {
+        while (pause.Left is { Ticks: > 0 } left)
+        {
+            await pause.Ended.WaitAsync(left).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
 
     public LeaseReply ReadLease(LeaseId lease) => Run(() =>
     {

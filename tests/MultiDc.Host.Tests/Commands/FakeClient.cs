@@ -102,6 +102,15 @@ internal sealed class FakeClient : IMultiDcClient
         string keyspace, ReadOnlyMemory<byte> prefix, int limit, ReadOnlyMemory<byte> after, TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
         ScanPageAsync(keyspace, prefix, limit, ScanToken.Of(keyspace, prefix, after), timeout, cancellationToken);
 
+    public Task<KeyspaceSnapshot> ReadSnapshotAsync(
+        string keyspace, ReadOnlyMemory<byte> prefix, SnapshotOptions? options, TimeSpan? timeout, CancellationToken cancellationToken)
+    {
+        Asked.Enqueue($"snapshot {keyspace} '{Text(prefix)}'{(options is { MayPauseWrites: true } ? " may pause" : "")}");
+        return ScanEndsWith is null
+            ? Task.FromResult(new KeyspaceSnapshot([.. Entries], WatchToken.OfAllShards(keyspace, [new(5), new(6)])))
+            : Task.FromException<KeyspaceSnapshot>(ScanEndsWith);
+    }
+
     public async IAsyncEnumerable<KeyValueEntry> ScanAsync(
         string keyspace, ReadOnlyMemory<byte> prefix, TimeSpan? timeout = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {

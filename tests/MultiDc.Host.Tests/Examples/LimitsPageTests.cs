@@ -15,6 +15,7 @@ public sealed class LimitsPageTests
         ["Key size"] = "KeyLimits.MaxKeyBytes",
         ["Value size"] = "KeyLimits.MaxValueBytes",
         ["Entries per scan page"] = "IMultiDcClient.MaxScanPageEntries",
+        ["Memory per snapshot"] = "SnapshotOptions.MaxBytes",
         ["Conditions per batch"] = "BatchOperation.MaxCompares",
         ["Operations per branch"] = "BatchOperation.MaxOperations",
         ["Total size of a batch's keys and values"] = "BatchOperation.MaxBytes",

@@ -68,6 +68,7 @@ internal static class JsonExamples
         await AddWritesAsync();
         run.Client.Entries.AddRange([Entry, Entry with { Key = "l"u8.ToArray() }, Bytes]);
         await AddAsync("scan", "--limit", "1");
+        await AddAsync("scan", "--snapshot");
         await AddAsync("delete", "--prefix", "k", "--yes", "--session", "new");
         run.Client.ScanEndsWith = new(RejectionReason.Unavailable, "shard 1");
         await AddAsync("scan");

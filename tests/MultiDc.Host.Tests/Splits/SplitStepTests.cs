@@ -89,6 +89,30 @@ public sealed class SplitStepTests(SplitStepTests.Undriven system) : IClassFixtu
     }
 
     [Fact]
+    public async Task A_snapshot_that_meets_the_switch_starts_over_in_the_children()
+    {
+        await Client.RunAsync("keyspace create pictured --shards 2");
+        await Client.FillAsync("pictured", 40);
+        Task<KeyspaceSnapshot>? reading = null;
+        await DriveAsync("pictured", (step, shard) =>
+        {
+            if ((step, shard) == (SplitStep.Retire, 0))
+            {
+                reading = Client.Keyspace("pictured").WithTimeout(Patience).ReadSnapshotAsync("");
+            }
+
+            return Task.CompletedTask;
+        });
+
+        var snapshot = await reading!;
+        var keys = await Client.ScanAsync("pictured", "", Patience).Select(static entry => entry.KeyText()).ToArrayAsync();
+        Assert.NotEmpty(keys);
+        Assert.Equal(keys, snapshot.Entries.Select(static entry => entry.KeyText()));
+        Assert.True(snapshot.Token.ShardCount > 2, $"{snapshot.Token} belongs to the parents");
+        await Client.RunAsync("keyspace drop pictured --now --yes");
+    }
+
+    [Fact]
     public async Task A_cut_and_twenty_thousand_callers_that_come_in_the_pause_meet_only_the_usual_bound()
     {
         await Client.RunAsync("keyspace create crowded --shards 2 --transactions on");

@@ -20,6 +20,7 @@ public sealed partial class CodeBlockTests
         "tests/MultiDc.Host.Tests/Examples/ReadmeHostingExamples.cs",
         "tests/MultiDc.Host.Tests/Examples/RegistersPageTests.cs",
         "tests/MultiDc.Registers.Tests/LateWriteTests.cs",
+        "tests/MultiDc.Server.Tests/Snapshots/SnapshotInMemoryTests.cs",
         "tests/MultiDc.Storage.Postgres.Tests/ReadmeExampleTests.cs",
         "tests/MultiDc.OrleansProviders.Tests/GlobalGrains/GlobalGrainsPage.cs",
         "tests/MultiDc.OrleansProviders.Tests/Moving/MovePage.cs",

@@ -1,4 +1,5 @@
 using MultiDc.Grains;
+using MultiDc.Server.StateMachine;
 using MultiDc.Server.Transactions;
 
 namespace MultiDc.Simulation.Transactions;
@@ -66,11 +67,36 @@ internal sealed partial class ShardProcess
     public async Task<ScanReply> ScanAsync(ScanRequest request)
     {
         var limit = new TimeLimit(Replica.Clock, request.Timeout);
-        Held.PauseOrResume(request.Cut);
+        Held.PauseOrResume(request);
         var page = await Pump.ReadAsync(
             state => Held.ScanAsync(state, request), static no => new ScanReply([], false, no), request.Timeout,
             allowsFollower: world.UsesFollowers && request.Cut == default);
         return await Held.WaitIfPageIsHeldAsync(page, request, limit.Left);
+    }
+
+    /// <summary>Reads a page of any age, without waiting for transactions.</summary>
+    public Task<ScanReply> ScanOwnAsync(ScanRequest request) => Pump.ReadOwnStateAsync(
+        state => Pump.Split.Refusal is { } refusal ? new(new ScanReply([], false, refusal)) : KeyValueReader.ScanAsync(state, request),
+        static no => new([], false, no));
+
+    /// <summary>Answers a watch that does not wait for changes, as <c>ReplicaWatches</c> does. The state may be of any age.</summary>
+    public async Task<WatchReply> PollAsync(WatchFilter filter, Revision? after, int maxBytes)
+    {
+        if (after?.Value > Pump.History.UpTo.Value)
+        {
+            await freshness!.CatchUpAsync();
+        }
+
+        var (phase, from) = (Pump.Split.State.Phase, after ?? Pump.History.UpTo);
+        if (phase == ShardPhase.Closed || Pump.DescribeWhyNoWatch() is not null || from.Value > Pump.History.UpTo.Value)
+        {
+            return new([], default, null, TooStale);
+        }
+
+        var page = Pump.History.Read(filter, from, maxBytes);
+        return phase == ShardPhase.Retired && page is { Revisions: [], CompactedTo: null }
+            ? new([], from, null, Pump.Split.Refusal) { IsDrained = true }
+            : new(page.Revisions, page.UpTo, page.CompactedTo, null);
     }
 
     private Task<ReadResult?> ReadOwnAsync(ReadOnlyMemory<byte> key, LogIndex atLeast, ReadLevelKind level, TimeLimit limit) =>
