@@ -23,6 +23,7 @@ public sealed class TestBuildTests(TestBuildTests.Planted planted, ITestOutputHe
     [InlineData(KnownBugFile.Registers, 10_000)]
     [InlineData(KnownBugFile.Transactions, 10_000)]
     [InlineData(KnownBugFile.Splits, 5_000)]
+    [InlineData(KnownBugFile.Snapshots, 1_000)]
     [InlineData(KnownBugFile.Backups, 1_000)]
     [InlineData(KnownBugFile.Grains, 5_000)]
     [InlineData(KnownBugFile.Streams, 5_000)]

@@ -14,7 +14,7 @@ internal sealed record Edit(string Path, string Find, string Put);
 /// bug: 04
 /// pitfall: the leader commits an entry of an earlier term by counting
 /// mistake: what somebody would write
-/// shown by: simulation            (or: registers, transactions, splits, backups, grains, streams or availability;
+/// shown by: simulation            (or: registers, transactions, splits, snapshots, backups, grains, streams or availability;
 ///                                  or: the path of a test project, and a filter for its tests)
 /// seeds from: 10001               (where the hunt begins, when it takes clients that earlier seeds do not have)
 /// seed: 3                         (the first seed that finds it; written by "sweep --record")
@@ -32,6 +32,7 @@ internal sealed class KnownBugFile
     public const string Registers = "registers";
     public const string Transactions = "transactions";
     public const string Splits = "splits";
+    public const string Snapshots = "snapshots";
     public const string Backups = "backups";
     public const string Grains = "grains";
     public const string Streams = "streams";
@@ -62,7 +63,8 @@ internal sealed class KnownBugFile
         Mistake = Take(said, "mistake");
         var shownBy = Take(said, "shown by").Split(' ', 2);
         (TestProject, TestFilter) = shownBy is [var project, var filter] ? (project, filter) : (null, null);
-        World = shownBy is [Registers or Transactions or Splits or Backups or Grains or Streams or Availability] ? shownBy[0] : null;
+        World = shownBy is [Registers or Transactions or Splits or Snapshots or Backups or Grains or Streams or Availability]
+            ? shownBy[0] : null;
         Seed = TakeSeed(said, "seed");
         FirstSeed = TakeSeed(said, "seeds from") ?? 1;
         Check = said.GetValueOrDefault("check");

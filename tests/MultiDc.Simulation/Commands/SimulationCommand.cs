@@ -32,6 +32,7 @@ internal static class SimulationCommand
         RunCommand.Create(), ReplayCommand.Create(), SweepCommand.Create(), RegistersCommand.Create(),
         new TransactionsCommand(TransactionRun.Go).Create("transactions", "Three Raft groups, and the product's transactions over them."),
         new TransactionsCommand(Splits.SplitRun.Go).Create("splits", "Two shards become four, by two of the product's drivers."),
+        new TransactionsCommand(Snapshots.SnapshotRun.Go).Create("snapshots", "The product's snapshots of a prefix, during a split."),
         new TransactionsCommand(Backups.BackupRun.Go).Create("backups", "The product's backup writer, retention and choice of points."),
         new TransactionsCommand(GlobalGrains.GrainRun.Go).Create("grains", "The product's global grains, over a model of Orleans."),
         new TransactionsCommand(Streams.StreamRun.Go).Create("streams", "The product's streams, over a model of Orleans."),

@@ -11,20 +11,31 @@ namespace MultiDc.Simulation.Splits;
 /// <summary>Works by a copy of the ring, which may be old. Lists only grow. Items are put and deleted. All other keys expire.</summary>
 internal sealed class SplitClient(SplitWorld world, int number)
 {
-    private static readonly string[] Lists = ["a-list", "b-list", "c-list", "d-list"];
-    private static readonly string[] Items = ["a1", "a2", "b1", "c1", "d1", "d2"];
-
     private readonly RunRandom random = world.Random.Branch((ulong)number);
     private readonly SimulatedRouter router = new(world, world.Replicas.Length + (number % ShardWorld.Places.Length));
     private readonly Dictionary<string, Revision> seen = [];
     private KeyspaceDescriptor known = world.Keyspace;
     private int lastNumber = number * 10_000;
 
+    private string[] Lists { get; } = ListsOf(world.Stem);
+
+    private string[] Items { get; } = Array.ConvertAll(["a1", "a2", "b1", "c1", "d1", "d2"], name => world.Stem + name);
+
     private TimeSpan Now => world.Events.Now;
 
     private long NowNanoseconds => Now.Ticks * TimeSpan.NanosecondsPerTick;
 
     private TimeSpan Timeout => world.Plan.AttemptTimeout;
+
+    /// <summary>One list in each child. With a stem, the first and the last child have another one outside it.</summary>
+    public static string[] ListsOf(string stem)
+    {
+        string[] lists = [.. "abcd".Select(letter => $"{stem}{letter}-list")];
+        return stem.Length == 0 ? lists : [.. lists, "a-outside", "z-outside"];
+    }
+
+    public static long[] NumbersOf(ReadOnlyMemory<byte> value) => Array.ConvertAll(
+        Text(value).Split(' ', StringSplitOptions.RemoveEmptyEntries), static text => long.Parse(text, CultureInfo.InvariantCulture));
 
     public async Task WorkAsync()
     {
@@ -51,7 +62,7 @@ internal sealed class SplitClient(SplitWorld world, int number)
     {
         while (!world.Network.IsCalm)
         {
-            string[] keys = [.. random.PickOf("a", "d", "cc", "ab", "dc").Select(letter => $"{letter}-held-{++lastNumber}")];
+            string[] keys = [.. random.PickOf("a", "d", "cc", "ab", "dc").Select(letter => $"{world.Stem}{letter}-held-{++lastNumber}")];
             var (first, ttl) = (Bytes(keys[0]), TimeSpan.FromMilliseconds(random.Next(1_000, 3_000)));
             await world.DelayAsync(ttl / 10);
             if (await WriteAsync(new GrantLeaseOperation(first, ttl)) is not Applied granted)
@@ -98,9 +109,6 @@ internal sealed class SplitClient(SplitWorld world, int number)
 
     private static OperationResult ResultOf(WriteResult outcome) =>
         outcome is Applied ? OperationResult.Ok : outcome is Unknown ? OperationResult.Unknown : OperationResult.Fail;
-
-    private static long[] NumbersOf(ReadOnlyMemory<byte> value) => Array.ConvertAll(
-        Text(value).Split(' ', StringSplitOptions.RemoveEmptyEntries), static text => long.Parse(text, CultureInfo.InvariantCulture));
 
     private byte[] NextValue() => Bytes($"{++lastNumber} ");
 

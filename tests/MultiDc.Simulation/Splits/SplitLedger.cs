@@ -48,11 +48,10 @@ internal sealed class SplitLedger(SplitWorld world)
         var (children, parents) = (world.Keyspace, world.Keyspace.Parents!);
         foreach (var child in Enumerable.Range(0, children.ShardCount))
         {
-            // The keys' first letters name the children.
             var parent = world.ShardAt(parents, child / 2);
             atSwitch[parent] = Describe(RowsOf(parent));
             atSwitch[world.ShardAt(children, child)] =
-                Describe(RowsOf(parent).Where(row => StateRows.OwnerOf(row.Key) is not { } key || key.Span[0] == 'a' + child));
+                Describe(RowsOf(parent).Where(row => StateRows.OwnerOf(row.Key) is not { } key || world.ChildOf(key) == child));
         }
 
         atSwitch.Keys.ToList().ForEach(CheckAgainstSwitch);

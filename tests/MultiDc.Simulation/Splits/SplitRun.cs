@@ -12,9 +12,11 @@ internal static class SplitRun
     public static TransactionRunResult Go(ulong seed, TextWriter? log = null) =>
         TransactionRun.Go(
             "splits", seed, log,
-            () => new SplitWorld(new(seed), log, splitsAgain: seed % 7 == 0) { UsesFollowers = ShardWorld.HasFollowers(seed) }, Go);
+            () => new SplitWorld(new(seed), log, splitsAgain: seed % 7 == 0) { UsesFollowers = ShardWorld.HasFollowers(seed) },
+            static world => Go(world, []));
 
-    private static void Go(SplitWorld world)
+    /// <summary>Runs a world with further clients, which end after the faults.</summary>
+    public static void Go(SplitWorld world, IEnumerable<Func<Task>> furtherClients)
     {
         world.Faults.Begin();
         world.Events.After(world.Random.BetweenMilliseconds(0, 3_000), () =>
@@ -28,6 +30,7 @@ internal static class SplitRun
         [
             .. clients.Select(client => world.WatchAsync(client.WorkAsync)),
             .. Enumerable.Range(clients.Length, 2).Select(number => world.WatchAsync(new SplitClient(world, number).HoldAsync)),
+            .. furtherClients.Select(world.WatchAsync),
         ];
         RunUntil(world, "Progress", () => world.IsOver || world.Events.Now > LongestFaults ? null : "the faults go on");
         world.Counts.Hit(world.IsOver ? "EndedUnderFaults" : "EndedAfterFaults");

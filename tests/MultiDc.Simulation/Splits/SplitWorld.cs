@@ -9,22 +9,26 @@ namespace MultiDc.Simulation.Splits;
 /// Two parents and four children, one for each of the letters a to d. A split that follows a cancellation has four more. The ring is an
 /// atomic register, which other worlds prove of a Raft group.
 /// </summary>
-internal sealed class SplitWorld : ShardWorld
+internal class SplitWorld : ShardWorld
 {
     private const int Parents = 2;
     private const int Children = 4;
 
     private readonly List<KeyspaceDescriptor> groups = [];
 
-    public SplitWorld(RunRandom random, TextWriter? log, bool splitsAgain)
+    public SplitWorld(RunRandom random, TextWriter? log, bool splitsAgain, string stem = "")
         : base(random, log, Parents + (Children * (splitsAgain ? 2 : 1)))
     {
+        Stem = stem;
+        Ring = new(new(1), [], [KeyspaceDescriptor.OfRanges("kv", [Bytes($"{stem}c")], [.. Places]) with { HasTransactions = true }]);
         (Ledger, WantsCancel) = (new(this), splitsAgain || Random.OneIn(6));
         Found(Keyspace);
     }
 
-    public RingSnapshot Ring { get; private set; } =
-        new(new(1), [], [KeyspaceDescriptor.OfRanges("kv", [Bytes("c")], [.. Places]) with { HasTransactions = true }]);
+    /// <summary>The text before the letter of a key. With a stem, a prefix can span shards, and there are keys outside it too.</summary>
+    public string Stem { get; }
+
+    public RingSnapshot Ring { get; private set; }
 
     public KeyspaceDescriptor Keyspace => Ring.Keyspaces[0];
 
@@ -43,6 +47,9 @@ internal sealed class SplitWorld : ShardWorld
 
     public int ShardOf(KeyspaceDescriptor group, ReadOnlyMemory<byte> key) => ShardAt(group, group.ShardOf(key.Span).Number);
 
+    /// <summary>The number of the child that a key belongs to, by its letter.</summary>
+    public int ChildOf(ReadOnlyMemory<byte> key) => "bcd".Count(letter => key.Span.SequenceCompareTo(Bytes($"{Stem}{letter}")) >= 0);
+
     public override (KeyspaceDescriptor Group, int Number) Locate(int shard) =>
         shard < Parents ? (groups[0], shard) : (groups[1 + ((shard - Parents) / Children)], (shard - Parents) % Children);
 
@@ -50,7 +57,7 @@ internal sealed class SplitWorld : ShardWorld
 
     public void BeginSplit()
     {
-        var children = Keyspace.WithShards(new() { SplitPoints = [Bytes("b"), Bytes("d")] }) with { FirstIndex = 1_000_000 };
+        var children = Keyspace.WithShards(new() { SplitPoints = [Bytes($"{Stem}b"), Bytes($"{Stem}d")] }) with { FirstIndex = 1_000_000 };
         Change(ring => ring.WithSplitBegun(Keyspace, children));
         Found(Keyspace.OtherGroup!);
         _ = Random.OneIn(4) ? LagAsync(ReplicaAt(ShardAt(Keyspace.OtherGroup!, Random.Next(Children)), Random.Next(Places.Length))) : null;
