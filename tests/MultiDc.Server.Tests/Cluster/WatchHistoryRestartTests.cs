@@ -5,13 +5,12 @@ using MultiDc.Testing.Cluster;
 
 namespace MultiDc.Server.Tests.Cluster;
 
-/// <summary>Variants of the rolling restart in <see cref="WitnessTests"/>.</summary>
+/// <summary>The silos stop gracefully. After a crash, they would apply their logs again, and have the changes without a fetch.</summary>
 [Trait("Tier", "cluster")]
-[Trait("Group", "operations")]
 public sealed class WatchHistoryRestartTests
 {
     [Fact]
-    public async Task A_token_outlives_a_graceful_rolling_restart_of_three_full_replicas()
+    public async Task A_token_from_before_3000_changes_returns_all_of_them_after_a_rolling_restart()
     {
         await using var cluster = await MultiDcTestCluster.StartAsync(new() { ShardCount = 4, Transactions = true });
         await cluster.WaitUntilAllRunAsync();
@@ -26,6 +25,7 @@ public sealed class WatchHistoryRestartTests
     }
 
     [Fact]
+    [Trait("Group", "operations")]
     public async Task A_token_outlives_a_rolling_restart_of_replicas_that_have_moved()
     {
         await using var cluster = await MultiDcTestCluster.StartAsync(new() { SilosPerDatacenter = 2, ShardCount = 4 });

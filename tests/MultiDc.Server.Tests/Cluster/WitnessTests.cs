@@ -24,14 +24,6 @@ public sealed class WitnessTests(ClusterLender lender, ITestOutputHelper output)
     private readonly AcknowledgedWrites writes = new(prefix: $"{Guid.NewGuid():N}");
 
     [Fact]
-    public async Task A_token_from_before_3000_changes_returns_all_of_them_after_a_rolling_restart()
-    {
-        var cluster = await lender.BorrowAsync(TwoAndAWitness);
-        await RollingRestart.RequireAllChangesAsync(cluster, cluster.KillAsync);
-        lender.Return();
-    }
-
-    [Fact]
     public async Task Any_one_of_the_three_is_lost_and_writes_and_linearizable_reads_go_on()
     {
         var cluster = await lender.BorrowAsync(TwoAndAWitness);
