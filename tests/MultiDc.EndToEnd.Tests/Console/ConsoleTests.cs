@@ -44,6 +44,17 @@ public sealed class ConsoleTests(SharedPlayground shared, ITestOutputHelper outp
         var silo = $$"""x 1:{"id":"7","cluster":{{cluster}},"address":"a","relay":"r","certificate":"c"}""";
         const string Lease = "multidc.lock/post/global/{post}/silos/7";
         await playground.UntilAsync("the silo is written", async () => await client.PutAsync("default", Lease, silo) is Applied);
+
+        // More than a page of stored grains, and two indexes of which one has a silo.
+        var keyspace = client.Keyspace("default");
+        var states = Enumerable.Range(10, 25).Select(static i => $"post/state/{{letter/{i}}}/text");
+        foreach (var key in states.Append($"post/state/{{parcel/{Markup}grain}}/{Markup}state").Append("post/index/old.1/m/{letter/10}"))
+        {
+            await playground.UntilAsync("the grains are written", async () => await client.PutAsync("default", key, "") is Applied);
+        }
+
+        var worker = JsonSerializer.Serialize(new { id = Guid.Empty, silo = $"{Markup}silo", problem = $"{Markup}problem" });
+        await keyspace.PutAsync("post/index/workers/by-sender.1", $"1:{worker}", TimeSpan.FromHours(1));
         await LookAsync("screens.mjs");
     }
 

@@ -36,6 +36,17 @@ await withPage('screens', '#/', async page => {
   await shows(page.locator('[data-place=""]'), markup('cluster'));
   await shows(page.locator('#warnings'), 'which has no transactions');
   await shows(table('Streams'), 'events:orders:b');
+  await shows(table('Indexes'), markup('silo'));
+  await shows(table('Indexes'), markup('problem'));
+  await shows(table('Indexes').locator('[data-row="by-sender.1"]'), 'Building');
+  await shows(table('Indexes').locator('[data-row="old.1"]'), 'No silo declares it');
+  await shows(table('Stored grains'), 'letter/29');
+  await button(page.locator('#stored-grains'), 'Next').click();
+  await shows(table('Stored grains'), 'letter/30');
+  await page.getByLabel('Grain type').fill('parcel');
+  await button(page, 'Filter').click();
+  await table('Stored grains').filter({ hasText: markup('grain'), hasNotText: 'letter/' }).waitFor();
+  await shows(table('Stored grains'), markup('state'));
   await check('applications');
 
   await open('Keyspaces');

@@ -147,8 +147,25 @@ public sealed class DataBrowserTests(BrowsedCluster shared) : IClassFixture<Brow
         }
 
         Assert.Empty(await shop.ListTrackersAsync());
+        await shop.Keyspace.DeleteRangeAsync(KeyInterval.OfPrefix("depot/"));
 
         static object Request(string? type, string? after) => new { keyspace = "default", application = "depot", type, after };
+    }
+
+    [Fact]
+    public async Task Doctor_finds_the_index_of_an_application_without_global_grains()
+    {
+        // The entries fill the page by which doctor finds applications.
+        var shop = new Queries.IndexedShop(shared.Client, "archive");
+        await shop.PutOrdersAsync(210);
+        await shop.BuildAsync("by.1");
+        await shop.DeclareAsync("by.1");
+        await shop.Keyspace.PutAsync("archive/index/audits/by.1", """1:{"missing":3,"obsolete":0}""");
+        var run = new Commands.CommandRun(new()) { OtherClient = shared.Client, Links = shared.Client.Links };
+
+        var examined = await run.RunAsync("doctor", "--production", "--json", "--timeout", "60");
+
+        Assert.Contains("""check":"indexes","text":"Index by.1 of application archive in keyspace default lacked""", examined.Out);
     }
 
     [Fact]
