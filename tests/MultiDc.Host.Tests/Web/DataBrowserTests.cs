@@ -155,17 +155,17 @@ public sealed class DataBrowserTests(BrowsedCluster shared) : IClassFixture<Brow
     [Fact]
     public async Task Doctor_finds_the_index_of_an_application_without_global_grains()
     {
-        // The entries fill the page by which doctor finds applications.
+        // These entries sort before the application's other keys, and fill the page by which doctor finds applications.
         var shop = new Queries.IndexedShop(shared.Client, "archive");
         await shop.PutOrdersAsync(210);
-        await shop.BuildAsync("by.1");
-        await shop.DeclareAsync("by.1");
-        await shop.Keyspace.PutAsync("archive/index/audits/by.1", """1:{"missing":3,"obsolete":0}""");
+        await shop.BuildAsync("age.1");
+        await shop.DeclareAsync("age.1");
+        await shop.Keyspace.PutAsync("archive/index/audits/age.1", """1:{"missing":3,"obsolete":0}""");
         var run = new Commands.CommandRun(new()) { OtherClient = shared.Client, Links = shared.Client.Links };
 
         var examined = await run.RunAsync("doctor", "--production", "--json", "--timeout", "60");
 
-        Assert.Contains("""check":"indexes","text":"Index by.1 of application archive in keyspace default lacked""", examined.Out);
+        Assert.Contains("""check":"indexes","text":"Index age.1 of application archive in keyspace default lacked""", examined.Out);
     }
 
     [Fact]
