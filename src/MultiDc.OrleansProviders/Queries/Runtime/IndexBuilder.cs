@@ -18,6 +18,9 @@ internal sealed class IndexBuilder(IndexDefinition index, KeyspaceShards shards,
     private readonly StateReader states = new(shards.Keyspace, index.States, index.Select);
     private readonly string progressKey = KeyspaceShards.FindKeyIn(keyspace, shard, index.Keys.Progress);
 
+    // After a split, a batch could span shards. It is then rejected because the shard is gone, and not as a lasting mistake.
+    private readonly MultiDcKeyspace ownShards = shards.Keyspace.Client.WritingOnlyTo(keyspace).Keyspace(keyspace.Name);
+
     /// <summary>Ends when the tracker is complete, or has been reset meanwhile.</summary>
     /// <exception cref="MultiDcException">A request has failed. A later call continues the build.</exception>
     public async Task BuildAsync(CancellationToken cancellationToken)
@@ -35,7 +38,7 @@ internal sealed class IndexBuilder(IndexDefinition index, KeyspaceShards shards,
         if (await TryAsync(complete, cancellationToken).ConfigureAwait(false))
         {
             WriteOperation[] cleanup = [Do.Delete(progressKey), .. saved.Entries.Select(static entry => new DeleteOperation(entry.Key))];
-            await shards.Keyspace.WriteAsync(index.Maintain([], cleanup), cancellationToken).ConfigureAwait(false);
+            await WriteAsync(cleanup, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -106,13 +109,13 @@ internal sealed class IndexBuilder(IndexDefinition index, KeyspaceShards shards,
     }
 
     private Task<Applied> WriteAsync(WriteOperation[] steps, CancellationToken cancellationToken) =>
-        shards.Keyspace.WriteAsync(index.Maintain([], steps), cancellationToken);
+        ownShards.WriteAsync(index.Maintain([], steps), cancellationToken);
 
     private async Task<bool> TryAsync(TrackOperation step, CancellationToken cancellationToken)
     {
         try
         {
-            await shards.Keyspace.WriteAsync(step, cancellationToken).ConfigureAwait(false);
+            await ownShards.WriteAsync(step, cancellationToken).ConfigureAwait(false);
             return true;
         }
         catch (MultiDcRejectedException refusal) when (refusal.Reason == RejectionReason.PreconditionFailed)

@@ -89,6 +89,12 @@ internal sealed class IndexUpkeep(IndexDefinition index, KeyspaceShards shards)
         string? unreadable = null;
         await foreach (var read in states.ReadAsync(tags, cancellationToken).ConfigureAwait(false))
         {
+            if (read.Failure is MultiDcRejectedException { IsTransient: true })
+            {
+                // The parts of a large state were not served. Its mark stays for the next pass.
+                continue;
+            }
+
             if (read.Failure is { } failure)
             {
                 unreadable ??= failure.Message;
