@@ -3,7 +3,7 @@ namespace MultiDc.KnownBugs.Tests;
 /// <summary>The bug files as they are.</summary>
 public sealed class BugFileTests
 {
-    private const int LastPitfall = 149;
+    private const int LastPitfall = 154;
 
     // The examples in these tests use it, and the product must not know it.
     private const int Reserved = 99;

@@ -28,6 +28,7 @@ public sealed class TestBuildTests(TestBuildTests.Planted planted, ITestOutputHe
     [InlineData(KnownBugFile.Grains, 5_000)]
     [InlineData(KnownBugFile.Streams, 5_000)]
     [InlineData(KnownBugFile.Availability, 500)]
+    [InlineData(KnownBugFile.Indexes, 1_000)]
     public async Task Every_bug_that_has_a_seed_is_found_by_a_run_that_is_clean_without_it(string? world, int seeds)
     {
         var findings = new List<Finding>();

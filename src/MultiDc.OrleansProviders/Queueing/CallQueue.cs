@@ -20,6 +20,9 @@ internal sealed class CallQueue(int places, int maxWaiting, TimeSpan patience, T
     private readonly WaitingCalls<Waiter> waiting = new();
     private int used;
 
+    /// <summary>Returns a random fraction, which spreads the retries.</summary>
+    public Func<double> Jitter { get; init; } = Random.Shared.NextDouble;
+
     /// <summary>
     /// The time limit for a call that is sent now, or null for the client's. While Orleans activates a burst of grains, the thread pool may
     /// read no answer for many seconds. That is no outage of MultiDc, and must not make a write unknown.
@@ -57,7 +60,7 @@ internal sealed class CallQueue(int places, int maxWaiting, TimeSpan patience, T
                 }
 
                 // It keeps its place meanwhile, so that no other call adds to the overload.
-                var pause = RetryPause * (0.5 + Random.Shared.NextDouble());
+                var pause = RetryPause * (0.5 + Jitter());
                 if (time.GetElapsedTime(arrivedAt) + pause >= patience)
                 {
                     metrics.RefusedCalls.Add(1);

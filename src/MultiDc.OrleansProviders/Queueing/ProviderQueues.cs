@@ -21,12 +21,16 @@ internal sealed class ProviderQueues(IServiceProvider services, IOptions<SiloMes
 
     private readonly ConcurrentDictionary<(IMultiDcClient Client, string Keyspace, QueueKind Kind), CallQueue> queues = new();
 
+    /// <inheritdoc cref="CallQueue.Jitter"/>
+    public Func<double> Jitter { get; init; } = Random.Shared.NextDouble;
+
     /// <summary>A keyspace whose calls wait in one of its queues.</summary>
     public MultiDcKeyspace Open(IMultiDcClient client, string keyspace, CallKind reads, QueueKind kind)
     {
         var patience = TimeSpan.FromTicks(Math.Clamp(messaging.Value.ResponseTimeout.Ticks, LeastPatience.Ticks, MostPatience.Ticks));
         var time = services.GetService<TimeProvider>() ?? TimeProvider.System;
-        var queue = queues.GetOrAdd((client, keyspace, kind), _ => new(Places, MaxWaitingCalls, patience, time, metrics));
+        var queue = queues.GetOrAdd(
+            (client, keyspace, kind), _ => new(Places, MaxWaitingCalls, patience, time, metrics) { Jitter = Jitter });
         return new QueuedClient(kind == QueueKind.Priority ? client.WithPriority() : client, queue, reads).Keyspace(keyspace);
     }
 }

@@ -14,7 +14,7 @@ internal sealed record Edit(string Path, string Find, string Put);
 /// bug: 04
 /// pitfall: the leader commits an entry of an earlier term by counting
 /// mistake: what somebody would write
-/// shown by: simulation            (or: registers, transactions, splits, snapshots, backups, grains, streams or availability;
+/// shown by: simulation            (or: registers, transactions, splits, snapshots, backups, grains, streams, availability or indexes;
 ///                                  or: the path of a test project, and a filter for its tests)
 /// seeds from: 10001               (where the hunt begins, when it takes clients that earlier seeds do not have)
 /// seed: 3                         (the first seed that finds it; written by "sweep --record")
@@ -37,6 +37,7 @@ internal sealed class KnownBugFile
     public const string Grains = "grains";
     public const string Streams = "streams";
     public const string Availability = "availability";
+    public const string Indexes = "indexes";
 
     private const string Simulation = "simulation";
 
@@ -63,7 +64,7 @@ internal sealed class KnownBugFile
         Mistake = Take(said, "mistake");
         var shownBy = Take(said, "shown by").Split(' ', 2);
         (TestProject, TestFilter) = shownBy is [var project, var filter] ? (project, filter) : (null, null);
-        World = shownBy is [Registers or Transactions or Splits or Snapshots or Backups or Grains or Streams or Availability]
+        World = shownBy is [Registers or Transactions or Splits or Snapshots or Backups or Grains or Streams or Availability or Indexes]
             ? shownBy[0] : null;
         Seed = TakeSeed(said, "seed");
         FirstSeed = TakeSeed(said, "seeds from") ?? 1;

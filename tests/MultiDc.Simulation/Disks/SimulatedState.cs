@@ -136,7 +136,7 @@ internal sealed class SimulatedState(SimulatedStorage opening, SimulatedStore st
         public StateTable ToTable() => StateTable.Of(rows, metadata.LastIncluded.Index.Value);
     }
 
-    private sealed class View(StateTable rows) : IReplicaStateView
+    internal sealed class View(StateTable rows) : IReplicaStateView
     {
         private bool isDisposed;
 

@@ -41,6 +41,8 @@ internal sealed partial class ShardProcess : IOccurrence, ITickSource, IRaftTran
 
     public ReplicaPump Pump => pump!;
 
+    public ShardTransactions Transactions => transactions!;
+
     public void Run(Func<Task> work) =>
         _ = Task.Factory.StartNew(() => world.WatchAsync(work), CancellationToken.None, TaskCreationOptions.DenyChildAttach, scheduler);
 

@@ -1,0 +1,129 @@
+using System.Text;
+using MultiDc.Grains;
+using MultiDc.Server.StateMachine;
+using MultiDc.Simulation.Transactions;
+
+namespace MultiDc.Simulation.Indexes;
+
+/// <summary>Checks the index's invariant after every log entry, and records each grain's history for the checks of queries.</summary>
+internal sealed class IndexLedger(IndexWorld world)
+{
+    private readonly Dictionary<int, ShadowShard> shadows = [];
+
+    /// <summary>Counts the changes of states. A change takes effect when the first replica applies it.</summary>
+    public int Moment { get; private set; }
+
+    /// <summary>The contents of large states, by the value of their key.</summary>
+    public Dictionary<string, Order> LargeStates { get; } = [];
+
+    /// <summary>All keys that the keyspace has now.</summary>
+    public SortedDictionary<string, ReadOnlyMemory<byte>> ReadAll() => new(
+        Owners.SelectMany(static shard => shard.Entries)
+            .ToDictionary(static entry => Encoding.UTF8.GetString(entry.Key.Span), static entry => entry.Value),
+        StringComparer.Ordinal);
+
+    private IEnumerable<ShadowShard> Owners =>
+        shadows.Where(one => !world.IsDropped(one.Key) && one.Value.OwnsKeys).Select(static one => one.Value);
+
+    public ShardSize SizeOf(int shard) => shadows.GetValueOrDefault(shard)?.Size ?? default;
+
+    public void Note(ShardReplica replica, LogImage? log, StateTable state)
+    {
+        if (!shadows.TryGetValue(replica.Shard, out var shadow))
+        {
+            var (group, number) = world.Locate(replica.Shard);
+            shadows[replica.Shard] = shadow = new(group, number, world.Grains);
+        }
+
+        while (log is not null && shadow.Applied.Value < state.Applied)
+        {
+            var entry = log.Entries[(int)(shadow.Applied.Value - log.StartIndex)];
+            var before = shadow.Tracker;
+            shadow.Apply(entry);
+            if (entry.Kind == EntryKind.Command && shadow.OwnsKeys && !world.IsDropped(replica.Shard))
+            {
+                world.Conversation.Tell($"LOG {shadow.Id} {entry.Index}: {TransactionText.Of(KeyValueCommandCodec.Decode(entry.Payload))}");
+                Check(shadow, before);
+            }
+        }
+
+        if (shadow.DiffersFrom(state))
+        {
+            world.Violations.Report(nameof(StateAgreement), $"{replica} has other rows after entry {state.Applied} than its log gives");
+        }
+    }
+
+    /// <summary>The keyspace was dropped, so all its states are gone.</summary>
+    public void NoteDrop() => Array.ForEach(world.Grains, grain => grain.History.Add(new(++Moment, 0, null)));
+
+    /// <summary>Null if the index is complete, and has exactly the entries of the current states and no mark.</summary>
+    public string? DescribeInexactness()
+    {
+        if (Owners.FirstOrDefault(static shard => shard.Tracker is not { IsComplete: true }) is { } building)
+        {
+            return $"the tracker of {building.Id} is {building.Tracker?.ToString() ?? "absent"}";
+        }
+
+        var differences = ReadAll().Keys.Where(IsEntryOrMark).ToHashSet();
+        differences.SymmetricExceptWith(
+            from grain in world.Grains
+            where grain.Current.Order?.Customer is not null
+            select grain.EntryKey(grain.Current.Order!.Customer!));
+        return differences.Count == 0 ? null : $"the index lacks or should not have {string.Join(", ", differences)}";
+
+        static bool IsEntryOrMark(string key) => key.StartsWith($"{StoredGrain.IndexPrefix}e/", StringComparison.Ordinal)
+            || key.StartsWith($"{StoredGrain.IndexPrefix}m/", StringComparison.Ordinal);
+    }
+
+    private void Check(ShadowShard shard, IndexTracker? before)
+    {
+        var tracker = shard.Tracker;
+        if (tracker != before)
+        {
+            var change = DescribeChange(before, tracker);
+            world.Counts.Hit(change);
+            world.Conversation.Tell($"{change} in {shard.Id}");
+        }
+
+        foreach (var grain in shard.Grains)
+        {
+            var stored = shard.Find(grain.StateKey);
+            var revision = stored?.ModifyRevision.Value ?? 0;
+            if (revision != grain.Current.Revision)
+            {
+                grain.History.Add(new(++Moment, revision, stored is null ? null : Decode(stored)));
+                world.Digest.Add(DigestTag.Applied, revision);
+            }
+
+            if (tracker is { IsComplete: true } && !HasEntryOrMark(shard, grain))
+            {
+                world.Violations.Report(
+                    "EntryOrMark", $"after entry {shard.Applied} of {shard.Id}, {grain} is '{grain.Current}' and has neither");
+            }
+        }
+    }
+
+    private static string DescribeChange(IndexTracker? before, IndexTracker? after) => (before, after) switch
+    {
+        (null, _) => "TrackerInstalled",
+        (_, null) => "TrackerRemoved",
+        (_, { IsComplete: true }) => "TrackerCompleted",
+        ({ IsComplete: true }, _) => "TrackerReset",
+        _ => "TrackerResetDuringBuild",
+    };
+
+    private static bool HasEntryOrMark(ShadowShard shard, StoredGrain grain)
+    {
+        if (shard.Find(grain.MarkKey) is not null)
+        {
+            return true;
+        }
+
+        var state = grain.Current;
+        return state.Order?.Customer is { } customer ? shard.Find(grain.EntryKey(customer)) is not null : !state.IsUnreadable;
+    }
+
+    private Order? Decode(KeyValueEntry state) => state.Value.Span is [(byte)'1', (byte)':', >= (byte)'0' and <= (byte)'9', ..]
+        ? Order.Parse(state.Value[2..])
+        : LargeStates.GetValueOrDefault(Encoding.UTF8.GetString(state.Value.Span));
+}
