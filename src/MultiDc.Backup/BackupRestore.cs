@@ -289,6 +289,11 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
         // Reports the key if a client has written it since the restore began.
         bool TryDiscard(KeyValueEntry present)
         {
+            if (OrleansKey.IsIndexMark(present.Key.Span, present.Value.Span))
+            {
+                return options.Overwrite;
+            }
+
             if (!options.Overwrite)
             {
                 counts.Kept.AddWritten(present.Key);

@@ -43,8 +43,7 @@ internal readonly record struct OrleansKey(OrleansKeyKind Kind, string Applicati
     /// <summary>The value's header distinguishes the providers' keys from application keys with similar names.</summary>
     public static OrleansKey Of(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
-        // Shards write the marks of indexes, without a value.
-        var isMark = value.IsEmpty && Encoding.UTF8.GetString(key).Split('/') is [_, "index", _, "m", ['{', ..], ..];
+        var isMark = IsIndexMark(key, value);
         if (!isMark && value is not [>= (byte)'1' and <= (byte)'9', (byte)':', ..])
         {
             return new(OrleansKeyKind.Ordinary, "", "");
@@ -54,6 +53,10 @@ internal readonly record struct OrleansKey(OrleansKeyKind Kind, string Applicati
         var parts = text.Split('/');
         return new(KindOf(parts, isMark || value.StartsWith("1:"u8), value.StartsWith("1:{"u8)), parts[0], GrainOf(text));
     }
+
+    /// <summary>A shard writes such a key itself whenever an indexed state is restored.</summary>
+    public static bool IsIndexMark(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
+        value.IsEmpty && Encoding.UTF8.GetString(key).Split('/') is [_, "index", _, "m", ['{', ..], ..];
 
     public static bool IsMembershipTable(in BackupEntry entry) =>
         entry.Key.Span.EndsWith("}/table"u8) && entry.Key.Span.IndexOf("/clusters/{"u8) > 0 && Of(entry).Kind == OrleansKeyKind.Owned;

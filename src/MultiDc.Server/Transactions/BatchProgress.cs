@@ -15,7 +15,7 @@ internal sealed class BatchProgress(SessionSequence sequence, long number)
     /// <summary>Completes when the participants have freed the keys of its commit.</summary>
     public Task Finished { get; set; } = Task.CompletedTask;
 
-    public void NotePause() => wait = "a backup has paused writes";
+    public void NotePause() => wait = "a backup or a snapshot has paused writes";
 
     // A prepare without an answer may have left an intent.
     public void NoteHeldKeys() =>

@@ -229,7 +229,7 @@ internal sealed class ShardTransactions
                 await limit.WaitAsync(pump.Pause.Ended, pump.Pause.Left < limit.LeftToWait ? pump.Pause.Left : limit.LeftToWait);
                 if (limit.LeftToWait == TimeSpan.Zero)
                 {
-                    return new Rejected(RejectionReason.Overloaded, "a backup has paused writes") { MustWait = true };
+                    return new Rejected(RejectionReason.Overloaded, "a backup or a snapshot has paused writes") { MustWait = true };
                 }
 
                 continue;

@@ -66,6 +66,17 @@ public sealed class ResumedRestoreTests : IAsyncLifetime, IDisposable
         Assert.Equal(3, (await run.RunAsync("restore")).ExitCode);
     }
 
+    [Fact]
+    public async Task The_index_marks_that_the_first_run_has_caused_are_not_taken_for_writes_of_clients()
+    {
+        await InterruptAsync();
+        system.Put("orders", "app/index/by.1/m/{order/1}", "");
+        var (exitCode, _, error) = await run.RunAsync("restore");
+
+        Assert.DoesNotContain("app/index/", error);
+        Assert.Equal(0, exitCode);
+    }
+
     [Theory]
     [InlineData(null)]
     [InlineData("changed")]

@@ -138,8 +138,8 @@ public sealed class IndexesCommandTests : IDisposable
     }
 
     [Theory]
-    [InlineData(1)]
-    [InlineData(3)]
+    [InlineData(2)]
+    [InlineData(4)]
     public async Task An_interrupted_drop_can_be_repeated(int appliedWrites)
     {
         await shop.PutOrdersAsync(50);
@@ -155,6 +155,19 @@ public sealed class IndexesCommandTests : IDisposable
 
         Assert.Empty(await shop.ListTrackersAsync());
         Assert.Equal(0, await shop.Keyspace.CountAsync("shop/index/"));
+    }
+
+    [Fact]
+    public async Task An_index_is_not_dropped_while_a_full_shard_refuses_the_key_of_its_worker()
+    {
+        await shop.PutOrdersAsync(50);
+        await shop.BuildAsync("by.1");
+        await store.Client.AlterKeyspaceAsync("default", new() { MaxShardBytes = 1 });
+
+        var (exitCode, _, error) = await shop.RunAsync(Drop);
+
+        Assert.Contains("a silo that declares it could not report that", error);
+        Assert.Equal((3, 3), (exitCode, (await shop.ListTrackersAsync()).Count));
     }
 
     private async Task<string> ListAsync() => (await shop.RunAsync("indexes shop --json")).Out;

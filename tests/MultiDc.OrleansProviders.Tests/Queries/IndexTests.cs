@@ -1,6 +1,7 @@
 using System.Text;
 using MultiDc.Grains;
 using MultiDc.OrleansProviders.Queries;
+using MultiDc.OrleansProviders.Queries.Runtime;
 
 namespace MultiDc.OrleansProviders.Tests.Queries;
 
@@ -177,6 +178,48 @@ public sealed class IndexTests : QueryTests
         var app = Version(silo => silo.AddMultiDcGrainIndex(changed));
         Assert.Equal(new(Missing: 1, Obsolete: 1), await AuditAsync(app));
         Assert.Equal(["1"], await KeysOfAsync(app.GetRequiredService<IGrainQueries>().FindAsync(changed, "ADA")));
+    }
+
+    [Fact]
+    public async Task An_interrupted_audit_continues_and_keeps_its_counts()
+    {
+        await Task.WhenAll(Enumerable.Range(0, 100).Select(at => WriteAsync(New, $"{at}", "ada")));
+        await KeepUpAsync(New);
+        await Keyspace.DeleteRangeAsync(KeyInterval.OfPrefix("shop/state/"));
+        var index = New.GetRequiredService<GrainIndexes>().All[0];
+        var audit = new IndexAudit(index.Definition, index.Storage.Shards);
+
+        // Each shard needs four pages, so an audit that started over would never finish.
+        var pages = 0;
+        Faults.OnRead = (_, key) => key.Span[^1] == '/' && ++pages % 7 == 0 ? RejectionReason.Unavailable : null;
+        var failures = 0;
+        while (await Record.ExceptionAsync(() => audit.RunAsync(default)) is not null)
+        {
+            Assert.InRange(++failures, 1, 20);
+        }
+
+        Assert.NotEqual(0, failures);
+        Assert.Equal(new(Missing: 0, Obsolete: 100), await audit.RunAsync(default));
+    }
+
+    [Fact]
+    public async Task A_query_reads_only_a_few_megabytes_ahead()
+    {
+        var note = new string('x', 900_000);
+        await KeepUpAsync(New);
+        foreach (var at in Enumerable.Range(0, 60))
+        {
+            await WriteAsync(New.Storage(), Id($"{at}"), "purchase", new() { Customer = "ada", Note = note });
+        }
+
+        var reads = 0;
+        Faults.OnRead = (_, key) =>
+        {
+            Interlocked.Add(ref reads, key.Span.StartsWith("shop/state/"u8) ? 1 : 0);
+            return null;
+        };
+        Assert.Equal(33, await Queries.FindAsync(ByCustomer, "ada").Take(33).CountAsync());
+        Assert.Equal(32 + 9, reads);
     }
 
     [Fact]

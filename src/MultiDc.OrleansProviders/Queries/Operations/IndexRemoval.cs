@@ -29,6 +29,8 @@ internal sealed class IndexRemoval(MultiDcKeyspace keyspace, GrainInspector insp
     /// <exception cref="MultiDcException">A request has failed.</exception>
     public async Task<long> RemoveAsync(CancellationToken cancellationToken)
     {
+        await RequireRoomForWorkerAsync(cancellationToken).ConfigureAwait(false);
+
         // The shards of a split inherit their trackers, so only a pass that finds none is proof.
         while (await RemoveTrackersAsync(cancellationToken).ConfigureAwait(false))
         {
@@ -43,6 +45,22 @@ internal sealed class IndexRemoval(MultiDcKeyspace keyspace, GrainInspector insp
         }
 
         return deleted;
+    }
+
+    // A full shard refuses the worker key, whose absence then proves nothing. It refuses this batch too, which can never write.
+    private async Task RequireRoomForWorkerAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await keyspace.BatchAsync([When.Absent(keys.Worker), When.Exists(keys.Worker)], [Do.Put(keys.Worker, "")], cancellationToken)
+                .ConfigureAwait(false);
+        }
+        catch (MultiDcRejectedException full) when (full.Reason == RejectionReason.QuotaExceeded)
+        {
+            throw new MultiDcRejectedException(
+                full.Reason,
+                $"the index '{keys.Id}' was not dropped, because a silo that declares it could not report that. {full.Message}");
+        }
     }
 
     // False if there were none.

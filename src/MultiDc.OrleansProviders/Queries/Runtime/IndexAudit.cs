@@ -13,51 +13,68 @@ internal sealed class IndexAudit(IndexDefinition index, KeyspaceShards shards)
 
     private readonly StateReader states = new(shards.Keyspace, index.States, index.Select);
 
+    private Position? position;
+    private AuditRecord found = new(0, 0);
+
     /// <summary>Null if the index is not complete.</summary>
-    /// <exception cref="MultiDcException">A request has failed.</exception>
+    /// <exception cref="MultiDcException">A request has failed. The next call continues there.</exception>
     public async Task<AuditRecord?> RunAsync(CancellationToken cancellationToken)
     {
         var keyspace = await shards.DescribeAsync(cancellationToken).ConfigureAwait(false);
-        var total = new AuditRecord(0, 0);
-        for (var shard = 0; shard < keyspace.ShardCount; shard++)
+        if (position?.Group != keyspace.Group)
         {
-            if (await RunAsync(keyspace, shard, cancellationToken).ConfigureAwait(false) is not { } found)
+            position = new(keyspace.Group, 0);
+        }
+
+        while (position.Shard < keyspace.ShardCount)
+        {
+            if (!await AuditShardAsync(keyspace, position, cancellationToken).ConfigureAwait(false))
             {
+                position = new(keyspace.Group, position.Shard);
                 return null;
             }
 
-            total = new(total.Missing + found.Missing, total.Obsolete + found.Obsolete);
+            position = new(keyspace.Group, position.Shard + 1);
         }
 
-        return total;
+        return found;
     }
 
-    private async Task<AuditRecord?> RunAsync(KeyspaceDescriptor keyspace, int shard, CancellationToken cancellationToken)
+    private async Task<bool> AuditShardAsync(KeyspaceDescriptor keyspace, Position at, CancellationToken cancellationToken)
     {
-        var entries = new ShardPageRequest(keyspace, shard, KeyInterval.OfPrefix(index.Keys.AllEntries), KeysOfPage);
-        var first = await shards.ReadAsync(entries with { Limit = 1 }, cancellationToken).ConfigureAwait(false);
+        var entries = new ShardPageRequest(keyspace, at.Shard, KeyInterval.OfPrefix(index.Keys.AllEntries), KeysOfPage);
+        var first = at.First ??= await shards.ReadAsync(entries with { Limit = 1 }, cancellationToken).ConfigureAwait(false);
         if (!TrackerRules.IsUsable(first, index.Tracked, first))
         {
-            return null;
+            return false;
         }
 
-        var obsolete = 0L;
-        await foreach (var page in shards.ReadAllAsync(entries, cancellationToken).ConfigureAwait(false))
+        await foreach (var page in shards.ReadAllAsync(entries with { LastKey = at.LastEntry }, cancellationToken).ConfigureAwait(false))
         {
-            obsolete += await DeleteObsoleteAsync(page.Entries, cancellationToken).ConfigureAwait(false);
+            var obsolete = await DeleteObsoleteAsync(page.Entries, cancellationToken).ConfigureAwait(false);
+            found = found with { Obsolete = found.Obsolete + obsolete };
+            at.LastEntry = LastKeyOf(page) ?? at.LastEntry;
         }
 
-        var missing = 0L;
-        var stored = entries with { Keys = KeyInterval.OfPrefix(index.States.Prefix) };
+        var stored = entries with { Keys = KeyInterval.OfPrefix(index.States.Prefix), LastKey = at.LastState };
         await foreach (var page in shards.ReadAllAsync(stored, cancellationToken).ConfigureAwait(false))
         {
-            missing += await AddMissingAsync(page.Entries, cancellationToken).ConfigureAwait(false);
+            at.Missing += await AddMissingAsync(page.Entries, cancellationToken).ConfigureAwait(false);
+            at.LastState = LastKeyOf(page) ?? at.LastState;
         }
 
         // After a reset, a missing entry says nothing about the selector.
         var last = await shards.ReadAsync(entries with { Limit = 1 }, cancellationToken).ConfigureAwait(false);
-        return TrackerRules.IsUsable(last, index.Tracked, first) ? new(missing, obsolete) : null;
+        if (!TrackerRules.IsUsable(last, index.Tracked, first))
+        {
+            return false;
+        }
+
+        found = found with { Missing = found.Missing + at.Missing };
+        return true;
     }
+
+    private static byte[]? LastKeyOf(ShardPage page) => page.Entries is [.., var last] ? last.Key.ToArray() : null;
 
     private async Task<int> DeleteObsoleteAsync(IReadOnlyList<KeyValueEntry> page, CancellationToken cancellationToken)
     {
@@ -110,4 +127,16 @@ internal sealed class IndexAudit(IndexDefinition index, KeyspaceShards shards)
 
     private async Task<bool> TryAsync(BatchOperation batch, CancellationToken cancellationToken) =>
         await shards.Keyspace.WriteAsync(batch, cancellationToken).ConfigureAwait(false) is AppliedBatch { Succeeded: true };
+
+    /// <summary>How far the audit has come in a shard.</summary>
+    private sealed record Position(string Group, int Shard)
+    {
+        public ShardPage? First { get; set; }
+
+        public byte[]? LastEntry { get; set; }
+
+        public byte[]? LastState { get; set; }
+
+        public long Missing { get; set; }
+    }
 }

@@ -22,19 +22,22 @@ internal sealed partial class IndexWorker(
     // A replica that is cut off would never show any work.
     private const int StalePasses = 30;
 
-    // A pass that only meets unreadable states again takes at most a tenth of the time.
+    // Passes that find no work take about a tenth of the time.
     private const int RestFactor = 10;
 
     private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan ClaimPeriod = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan BusyPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan IdlePause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LongestIdlePause = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan LongestRest = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan AuditCheckPeriod = TimeSpan.FromHours(1);
+    private static readonly TimeSpan WarningPeriod = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan AuditCheckPeriod = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan AuditPeriod = TimeSpan.FromDays(1);
 
+    private readonly Lock gate = new();
     private volatile string? problem;
-    private string? loggedProblem;
+    private long? warnedAt;
 
     private MultiDcKeyspace Keyspace => shards.Keyspace;
 
@@ -100,6 +103,12 @@ internal sealed partial class IndexWorker(
             var put = Do.PutBytes(key, StoredValue.OfJson(self with { Problem = problem }), ClaimLife);
             return (await Keyspace.BatchAsync([Conditions.Unchanged(key, present)], [put], stop).ConfigureAwait(false)).Succeeded;
         }
+        catch (MultiDcRejectedException full) when (full.Reason == RejectionReason.QuotaExceeded)
+        {
+            // No silo can have the key, but the other shards still need a worker.
+            Report(full, stop);
+            return true;
+        }
         catch (Exception exception)
         {
             Report(exception, stop);
@@ -124,7 +133,7 @@ internal sealed partial class IndexWorker(
                 var result = await upkeep.RunAsync(mayBeStale: pass > 0, stop).ConfigureAwait(false);
                 problem = result.Unreadable;
                 Warn(result.Unreadable);
-                pause = result.HasWorked ? BusyPause : RestAfter(time.GetElapsedTime(startedAt));
+                pause = result.HasWorked ? BusyPause : RestAfter(time.GetElapsedTime(startedAt), result);
             }
             catch (Exception exception)
             {
@@ -137,34 +146,39 @@ internal sealed partial class IndexWorker(
         }
     }
 
-    private static TimeSpan RestAfter(TimeSpan pass) => new(Math.Clamp(RestFactor * pass.Ticks, IdlePause.Ticks, LongestRest.Ticks));
+    // Queries wait for a reset or a burst of marks to be noticed, so only an index that is broken anyway rests for long.
+    private static TimeSpan RestAfter(TimeSpan pass, UpkeepResult result)
+    {
+        var longest = result.Unreadable is null ? LongestIdlePause : LongestRest;
+        return new(Math.Clamp(RestFactor * pass.Ticks, IdlePause.Ticks, longest.Ticks));
+    }
 
     private async Task AuditDailyAsync(CancellationToken stop)
     {
+        IndexAudit? unfinished = null;
         await PauseAsync(AuditCheckPeriod, stop).ConfigureAwait(false);
         while (!stop.IsCancellationRequested)
         {
             try
             {
-                await AuditIfDueAsync(stop).ConfigureAwait(false);
+                if (await Keyspace.GetEntryAsync(index.Keys.Audit, stop).ConfigureAwait(false) is null
+                    && await (unfinished ??= new(index, shards)).RunAsync(stop).ConfigureAwait(false) is { } found)
+                {
+                    await RecordAsync(found, stop).ConfigureAwait(false);
+                    unfinished = null;
+                }
             }
             catch (Exception exception)
             {
                 Report(exception, stop);
             }
 
-            await PauseAsync(AuditCheckPeriod, stop).ConfigureAwait(false);
+            await PauseAsync(unfinished is null ? AuditCheckPeriod : LongestRest, stop).ConfigureAwait(false);
         }
     }
 
-    private async Task AuditIfDueAsync(CancellationToken stop)
+    private async Task RecordAsync(AuditRecord found, CancellationToken stop)
     {
-        if (await Keyspace.GetEntryAsync(index.Keys.Audit, stop).ConfigureAwait(false) is not null
-            || await new IndexAudit(index, shards).RunAsync(stop).ConfigureAwait(false) is not { } found)
-        {
-            return;
-        }
-
         await Keyspace.PutAsync(index.Keys.Audit, StoredValue.OfJson(found), AuditPeriod, stop).ConfigureAwait(false);
         if (found.Missing > 0)
         {
@@ -186,9 +200,13 @@ internal sealed partial class IndexWorker(
 
     private void Warn(string? reason)
     {
-        if (reason is not null && Interlocked.Exchange(ref loggedProblem, reason) != reason)
+        lock (gate)
         {
-            LogStuck(logger, index.Keys.Id, reason);
+            if (reason is not null && (warnedAt is not { } at || time.GetElapsedTime(at) >= WarningPeriod))
+            {
+                warnedAt = time.GetTimestamp();
+                LogStuck(logger, index.Keys.Id, reason);
+            }
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using MultiDc.Client;
 using MultiDc.Ring;
@@ -49,7 +50,7 @@ internal sealed class KeyspaceShards(MultiDcKeyspace keyspace)
 
     /// <summary>All pages of a scan of one shard. There is at least one, which may be empty.</summary>
     public async IAsyncEnumerable<ShardPage> ReadAllAsync(
-        ShardPageRequest request, [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancellationToken)
+        ShardPageRequest request, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         while (true)
         {

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using MultiDc.Client;
 using MultiDc.Grains;
 using MultiDc.OrleansProviders.GrainStorage;
@@ -30,15 +31,27 @@ internal sealed record ReadState(string Tag, string Key, ulong Revision)
 /// <param name="select">An index's selector, if any.</param>
 internal sealed class StateReader(MultiDcKeyspace keyspace, StateClass states, Func<object, IndexValue?>? select)
 {
-    /// <summary>Reads the keys concurrently. The parts of large states are read one state at a time, which bounds the memory.</summary>
+    // Before any size is known. A value has at most 1 MiB.
+    private const int FirstStatesAtOnce = 32;
+    private const int BytesAtOnce = 8 << 20;
+
+    // Concurrent calls may lose an update, which only makes one slice larger.
+    private volatile int largestBytes;
+
+    /// <summary>Reads a few megabytes of keys concurrently. The parts of large states are read one state at a time.</summary>
     public async IAsyncEnumerable<ReadState> ReadAsync(
-        IReadOnlyList<string> tags, [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancellationToken)
+        IReadOnlyList<string> tags, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var entries = await Task.WhenAll(tags.Select(tag => keyspace.GetEntryAsync(states.KeyOf(tag), cancellationToken)))
-            .ConfigureAwait(false);
-        for (var at = 0; at < tags.Count; at++)
+        for (var next = 0; next < tags.Count;)
         {
-            yield return await DecodeAsync(tags[at], entries[at], cancellationToken).ConfigureAwait(false);
+            var slice = tags.Skip(next).Take(largestBytes == 0 ? FirstStatesAtOnce : BytesAtOnce / largestBytes);
+            var entries = await Task.WhenAll(slice.Select(tag => keyspace.GetEntryAsync(states.KeyOf(tag), cancellationToken)))
+                .ConfigureAwait(false);
+            largestBytes = Math.Max(largestBytes, entries.Max(static entry => entry?.Value.Length ?? 0));
+            foreach (var entry in entries)
+            {
+                yield return await DecodeAsync(tags[next++], entry, cancellationToken).ConfigureAwait(false);
+            }
         }
     }
 
