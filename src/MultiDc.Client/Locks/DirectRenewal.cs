@@ -94,8 +94,8 @@ internal sealed partial class DirectRenewal(DatacenterLinks links, ITicketSource
         }
     }
 
-    [LoggerMessage(4030, LogLevel.Warning, "The renewal of locks was late, so the silo at {Silo} has made it. The thread pool of this"
-        + " process may be starved: it has {Threads} threads, and {Waiting} work items wait")]
+    [LoggerMessage(4030, LogLevel.Warning, "The renewal of locks was late, so the silo at {Silo} has made it. MultiDc may be slow,"
+        + " or the thread pool of this process may be starved: it has {Threads} threads, and {Waiting} work items wait")]
     private static partial void LogLate(ILogger logger, IPEndPoint silo, int threads, long waiting);
 
     [LoggerMessage(4031, LogLevel.Debug, "The renewal of locks is late, and no silo has made it instead: {Problem}")]

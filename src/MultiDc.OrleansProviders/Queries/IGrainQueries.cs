@@ -18,13 +18,13 @@ public sealed record StoredGrain<TState>(GrainId Id, TState State, string Cursor
 /// </remarks>
 public interface IGrainQueries
 {
-    /// <summary>Lists the grains of a class that have any stored state, in the order of their keys as text.</summary>
+    /// <summary>Lists the grains of a class that have any stored state, in a stable order.</summary>
     /// <param name="after">The last grain of the previous page.</param>
     /// <param name="cancellationToken">Ends the query.</param>
     /// <typeparam name="TGrain">The grain class, not its interface.</typeparam>
     IAsyncEnumerable<GrainId> ListAsync<TGrain>(GrainId? after = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Reads one state of all grains of a class, in the order of their keys as text. It needs no index.</summary>
+    /// <summary>Reads one state of all grains of a class, in a stable order. It needs no index.</summary>
     /// <param name="stateName">The name of the state. It is required only if the class has several states of this type.</param>
     /// <param name="after">The cursor of the last grain of the previous page.</param>
     /// <param name="cancellationToken">Ends the query.</param>

@@ -127,7 +127,7 @@ internal sealed class AdoNetQuerySystem(int port, string indexed, string plain) 
     public override async Task BuildAsync(string orders)
     {
         // CONCURRENTLY lets writes continue, as they do in MultiDc.
-        var index = $"CREATE INDEX CONCURRENTLY ON orleansstorage (customer_of(payloadbinary)) WHERE graintypestring = '{orders}'";
+        var index = $"CREATE INDEX CONCURRENTLY ON orleansstorage (customer_of(payload)) WHERE graintype = '{orders}'";
         foreach (var statement in new[] { CustomerOf, index, "ANALYZE orleansstorage" })
         {
             await using var command = database.CreateCommand(statement);
@@ -137,10 +137,10 @@ internal sealed class AdoNetQuerySystem(int port, string indexed, string plain) 
     }
 
     public override Task<int> FindAsync(string orders, string customer) =>
-        CountAsync($"WHERE graintypestring = '{orders}' AND customer_of(payloadbinary) = $1", customer, hasParameter: true);
+        CountAsync($"WHERE graintype = '{orders}' AND customer_of(payload) = $1", customer, hasParameter: true);
 
     public override Task<int> ScanAsync(string customer) =>
-        CountAsync($"WHERE graintypestring = '{FewOrdersGrain.Name}'", customer, hasParameter: false);
+        CountAsync($"WHERE graintype = '{FewOrdersGrain.Name}'", customer, hasParameter: false);
 
     public override async ValueTask DisposeAsync()
     {
@@ -160,7 +160,7 @@ internal sealed class AdoNetQuerySystem(int port, string indexed, string plain) 
 
     private async Task<int> CountAsync(string condition, string customer, bool hasParameter)
     {
-        await using var command = database.CreateCommand($"SELECT payloadbinary FROM orleansstorage {condition}");
+        await using var command = database.CreateCommand($"SELECT payload FROM orleansstorage {condition}");
         if (hasParameter)
         {
             command.Parameters.AddWithValue(customer);

@@ -95,6 +95,7 @@ public sealed class IndexDoctorTests : IDisposable
             () => shop.Keyspace.GetStringAsync($"shop/index/workers/{Id}"), static record => record?.Contains("not an order") == true);
 
         await AssertFindingAsync(Severity.Warning, "cannot be indexed, so its queries fail. The state 'shop/state/{order/bad}/order'");
+        Assert.Matches($"{Id} +failing", (await shop.RunAsync("indexes shop")).Out);
         await stop.CancelAsync();
         await worker;
     }

@@ -14,6 +14,9 @@ internal enum IndexState
     /// <summary>It is complete, but has more marks than a query accepts.</summary>
     Behind,
 
+    /// <summary>It is complete, but a marked state cannot be read, which fails its queries.</summary>
+    Failing,
+
     /// <summary>Its build cannot begin until a MultiDc silo is upgraded.</summary>
     Waiting,
 
@@ -51,6 +54,7 @@ internal sealed record IndexStatus(string Id, int Shards)
 
     public IndexState State => this switch
     {
+        _ when CompleteShards == Shards && HasUnreadableState => IndexState.Failing,
         _ when CompleteShards == Shards => Marks > TrackerRules.MaxMarks ? IndexState.Behind : IndexState.Ready,
         { Worker: not null, EarlierSilo: not null } => IndexState.Waiting,
         { Worker: not null } => IndexState.Building,

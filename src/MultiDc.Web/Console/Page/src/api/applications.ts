@@ -76,8 +76,8 @@ export interface IndexPage { indexes: GrainIndex[]; countLimit: number }
 export interface GrainIndex {
   /** The name and the version, such as "by-customer.1". */
   id: string;
-  /** behind: it has too many marks. waiting: for the upgrade of a MultiDc silo. leftover: only its keys remain. */
-  state: 'ready' | 'building' | 'behind' | 'waiting' | 'incomplete' | 'leftover';
+  /** behind: too many marks. failing: a state is unreadable. waiting: for the upgrade of a MultiDc silo. leftover: only keys remain. */
+  state: 'ready' | 'building' | 'behind' | 'failing' | 'waiting' | 'incomplete' | 'leftover';
   shards: number;
   completeShards: number;
   /** The states that the build has passed in the shards that are not complete yet. */
