@@ -74,7 +74,11 @@ public sealed record BatchOperation(
     /// permission on their prefixes, and all keys must be in one shard. Silos up to release 0.5.0 ignore it.
     /// </summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
-    public IReadOnlyList<TrackedIndex>? Maintains { get => maintains; init => maintains = value is null or [] ? null : [.. value]; }
+    public IReadOnlyList<TrackedIndex>? Maintains
+    {
+        get => maintains;
+        init => maintains = value is null or [] ? null : value as TrackedIndex[] ?? [.. value];
+    }
 
     /// <summary>All keys of both branches and of the comparisons.</summary>
     public IEnumerable<ReadOnlyMemory<byte>> Keys => If.Select(static c => c.Key).Concat(Then.Concat(Else).Select(static o => o.Key));

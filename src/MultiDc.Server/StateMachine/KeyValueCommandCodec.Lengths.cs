@@ -39,12 +39,15 @@ internal static partial class KeyValueCommandCodec
         FenceOperation fence => Length + Encoding.UTF8.GetByteCount(fence.Name),
         TransactionStep step => LengthOfStep(step),
         TrackOperation track => 1 + Number + LengthOf(track.Index),
-        BatchOperation { Maintains: { } indexes } batch =>
-            LengthOf(batch with { Maintains = null }) - LengthOf(batch.Key) + Length + indexes.Sum(LengthOf),
+        BatchOperation { Maintains: { } indexes } batch => LengthOfBatch(batch) + Length + indexes.Sum(LengthOf),
         BatchOperation { Grant: { } grant } batch => LengthOf(batch with { Grant = null }) - LengthOf(batch.Key) + 1 + LengthOf(grant),
-        BatchOperation batch => Length + batch.If.Sum(static one => LengthOf(one.Key) + 2 + LengthOf(one.Value) + Number) + LengthOf(batch.Then) + LengthOf(batch.Else),
+        BatchOperation batch => LengthOfBatch(batch),
         _ => 0,
     };
+
+    private static int LengthOfBatch(BatchOperation batch) =>
+        Length + batch.If.Sum(static one => LengthOf(one.Key) + 2 + LengthOf(one.Value) + Number)
+        + LengthOf(batch.Then) + LengthOf(batch.Else);
 
     private static int LengthOf(ImmutableArray<WriteOperation> steps) => Length + steps.Sum(static step => 1 + LengthOf(step));
 

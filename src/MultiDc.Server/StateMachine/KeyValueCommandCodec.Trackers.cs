@@ -10,15 +10,25 @@ internal static partial class KeyValueCommandCodec
 {
     public static void WriteIndex(ArrayBufferWriter<byte> writer, TrackedIndex index)
     {
-        writer.WriteBytes(Encoding.UTF8.GetBytes(index.IndexPrefix));
-        writer.WriteBytes(Encoding.UTF8.GetBytes(index.StatePrefix));
-        writer.WriteBytes(Encoding.UTF8.GetBytes(index.StateSuffix));
+        WriteKeyPart(writer, index.IndexPrefix);
+        WriteKeyPart(writer, index.StatePrefix);
+        WriteKeyPart(writer, index.StateSuffix);
     }
 
     public static TrackedIndex ReadIndex(ref ReadOnlyMemory<byte> rest)
     {
-        var index = new TrackedIndex(ReadKeyPart(ref rest), ReadKeyPart(ref rest), ReadKeyPart(ref rest));
+        var index = ReadUnchecked(ref rest);
         return TrackedIndex.DescribeProblem(index) is { } problem ? throw new FormatException(problem) : index;
+    }
+
+    private static TrackedIndex ReadUnchecked(ref ReadOnlyMemory<byte> rest) =>
+        new(ReadKeyPart(ref rest), ReadKeyPart(ref rest), ReadKeyPart(ref rest));
+
+    private static void WriteKeyPart(ArrayBufferWriter<byte> writer, string text)
+    {
+        var length = Encoding.UTF8.GetByteCount(text);
+        writer.WriteInt32(length);
+        writer.Advance(Encoding.UTF8.GetBytes(text, writer.GetSpan(length)));
     }
 
     private static int LengthOf(TrackedIndex index) =>
@@ -48,10 +58,11 @@ internal static partial class KeyValueCommandCodec
             throw new FormatException($"a batch that maintains {count} indexes");
         }
 
+        // Every replica does this for every indexed write, and only compares the result with its trackers.
         var indexes = new TrackedIndex[count];
         for (var at = 0; at < count; at++)
         {
-            indexes[at] = ReadIndex(ref rest);
+            indexes[at] = ReadUnchecked(ref rest);
         }
 
         return indexes;
