@@ -5,6 +5,7 @@ using Xunit.Abstractions;
 namespace MultiDc.Simulation.Tests;
 
 /// <summary>The product's grain indexes, on its client and shards.</summary>
+[Trait("Tier", "cluster")]
 public sealed class IndexTests(ITestOutputHelper output)
 {
     private readonly WorldProcess world = new("indexes", output);
