@@ -398,7 +398,7 @@ public sealed record ScanReply(
     [Id(9)]
     internal bool IsPaused { get; init; }
 
-    /// <summary>The trackers whose index prefixes overlap the scan's, at the page's revision. Null from silos up to release 0.5.0.</summary>
+    /// <summary>The trackers of the indexes that the scan overlaps, at the page's revision. Null from silos up to release 0.5.0.</summary>
     [Id(10)]
     internal IndexTracker[]? Trackers { get; init; }
 }

@@ -16,6 +16,7 @@ const looks: Record<GrainIndex['state'], [string, Tone]> = {
   ready: ['Ready', 'good'],
   building: ['Building', 'plain'],
   behind: ['Too many marks', 'warn'],
+  failing: ['Unreadable state', 'bad'],
   waiting: ['Waiting for an upgrade', 'warn'],
   incomplete: ['Incomplete', 'warn'],
   leftover: ['Only keys remain', 'plain'],
