@@ -139,7 +139,7 @@ public sealed class PumpPaceTests
         var status = new ReplicaStatus("r", "s", "t", "d", "L", 1, null, 2, 3, 4, 5) { CatchUps = [new("f", true, 6, 7, null)] };
         var bytes = serializer.SerializeToArray(status);
         Assert.Equal(status.CatchUps, serializer.Deserialize<ReplicaStatus>(bytes)!.CatchUps);
-        Assert.Equal(FieldsOf050 + "0101C101E0", Convert.ToHexString(bytes));
+        Assert.Equal(FieldsOf050 + "0101C1010101E0", Convert.ToHexString(bytes));
         Assert.Equal(status.CatchUps, serializer.Deserialize<ReplicaStatus>(Convert.FromHexString(FieldsOf050 + "E0"))!.CatchUps);
     }
 
