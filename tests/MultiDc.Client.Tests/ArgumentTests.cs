@@ -239,6 +239,8 @@ public sealed class ArgumentTests : IDisposable
         { ParameterType: var type } when type == typeof(ShardId) => new ShardId("orders", 0),
         { ParameterType: var type } when type == typeof(WriteOperation) => new DeleteOperation("key"u8.ToArray()),
         { ParameterType: var type } when type == typeof(ScanRequest) => new ScanRequest(default, null, 10, TimeSpan.Zero),
+        { ParameterType: var type } when type == typeof(ShardPageRequest) =>
+            new ShardPageRequest(TheRing.Keyspaces.Single(), 0, KeyInterval.All, 10),
         { ParameterType: var type } when type == typeof(WatchFilter) => WatchFilter.Key("key"u8.ToArray()),
         { ParameterType: var type } when type == typeof(WatchToken) => WatchToken.OfAllShards("orders", [default]),
         { ParameterType: var type } when type == typeof(Guard) => new Guard("name", 1),

@@ -21,7 +21,8 @@ public sealed class DelegatingClientTests
         var call = Assert.Single(((Recorder)inner).Calls);
         Assert.Equal(method, call.Method);
         Assert.All(arguments, (argument, index) => Assert.True(Equals(argument, call.Arguments[index]), $"argument {index} differs"));
-        Assert.Same(call.Result, method.ReturnType == typeof(IMultiDcClient) ? Assert.IsType<Wrapper>(result).Wrapped : result);
+        var returned = method.ReturnType == typeof(IMultiDcClient) ? Assert.IsType<Wrapper>(result).Wrapped : result;
+        Assert.True(method.ReturnType.IsValueType ? Equals(call.Result, returned) : call.Result == returned, "the result differs");
     }
 
     [Fact]
