@@ -110,14 +110,18 @@ internal sealed class Followers
         return held < log.Last.Index ? held : log.Last.Index;
     }
 
-    /// <summary>Whether a member, or this leader, was heard lately and knows the group by the configuration in force.</summary>
+    /// <summary>
+    /// Whether a member, or this leader, was heard lately and knows the group by the configuration in force. It must have accepted
+    /// something from this leader, because no member counts as away during the first election timeout of a term.
+    /// </summary>
     public bool IsHere(ReplicaId member) =>
-        member == options.Id || (Find(member) is { } follower && !IsAway(member) && follower.Match >= log.ConfigurationIndex);
+        member == options.Id
+        || (Find(member) is { HasAccepted: true } follower && !IsAway(member) && follower.Match >= log.ConfigurationIndex);
 
     /// <summary>Whether a member holds nearly all of the log, or keeps up with it (§4.2.1).</summary>
     public bool IsCaughtUp(ReplicaId member) =>
         IsHere(member)
-        && Find(member) is { State: ProgressState.Replicate, HasAccepted: true } follower
+        && Find(member) is { State: ProgressState.Replicate } follower
         && (follower.KeepsUp || follower.Match.Value + (ulong)options.CatchUpEntries >= log.Last.Index.Value);
 
     /// <summary>Whether all were heard lately and hold the whole log.</summary>

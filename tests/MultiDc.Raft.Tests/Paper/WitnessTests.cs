@@ -349,6 +349,21 @@ public sealed class WitnessTests
     }
 
     [Fact]
+    public void A_new_leader_counts_a_voter_as_present_only_after_it_has_answered()
+    {
+        var leader = new Subject(configuration: TwoAndAWitness).Lead();
+        leader.Step(leader.Accepted(2, 1));
+        Assert.Equal(new LogIndex(1), leader.Node.Commit);
+
+        // The old witness may be gone for good, although this leader has not missed it for an election timeout yet.
+        ConfigurationChange[] addWitness = [new(ConfigurationChangeKind.AddWitness, Id(4))];
+        Assert.Equal(ProposalRefusal.NotCaughtUp, leader.Node.ProposeConfiguration(addWitness, ConfigurationTransition.Auto).Refusal);
+
+        leader.Step(leader.Accepted(3, 1));
+        Assert.True(leader.Node.ProposeConfiguration(addWitness, ConfigurationTransition.Auto).Accepted);
+    }
+
+    [Fact]
     public void A_voter_does_not_leave_to_a_witness_that_knows_no_configuration_yet()
     {
         var leader = new Subject(size: 2).LeadCommitted();
