@@ -29,7 +29,7 @@ public sealed class IndexFormatTests
             Keys.Mark(Tag),
             $"{Keys.Tracking(GrainType.Create("order"), "a/b")}",
             $"{Keys.Progress(3)} {Json(new BuildProgress("shop", 7, [1, 2], 9))}",
-            $"{Keys.Worker} {Json(new WorkerRecord(Guid.Empty, "eu/silo", "why"))}",
+            $"{Keys.Worker} {Json(new WorkerRecord(Guid.Empty, "eu/silo", "why", HasUnreadableState: true))}",
             $"{Keys.Audit} {Json(new AuditRecord(1, 2))}",
             Cursors.Of(Keys.Entry(IndexValue.Of("ada")!, Tag)),
         ];

@@ -15,7 +15,8 @@ internal sealed record BuildProgress(string Group, ulong Generation, byte[] Afte
 /// <param name="Id">Identifies the process.</param>
 /// <param name="Silo">The name of the silo.</param>
 /// <param name="Problem">Why its last attempt has not finished. Null if it has.</param>
-internal sealed record WorkerRecord(Guid Id, string Silo, string? Problem);
+/// <param name="HasUnreadableState">True if the problem is a marked state that cannot be indexed.</param>
+internal sealed record WorkerRecord(Guid Id, string Silo, string? Problem, bool HasUnreadableState = false);
 
 /// <summary>What the daily audit of an index has found. The key expires when the next one is due. This is a stored format.</summary>
 /// <param name="Missing">The states with neither an entry nor a mark, probably because the selector changed without a new version.</param>

@@ -69,7 +69,5 @@ internal sealed record IndexStatus(string Id, int Shards)
         State == IndexState.Waiting ? $"MultiDc silo {EarlierSilo} runs a release without indexes. Upgrade it" : Worker?.Problem;
 
     /// <summary>True if the problem is a state that cannot be deserialized, or that makes the selector throw.</summary>
-    public bool HasUnreadableState => Marks > 0 && Worker?.Problem is { } problem
-        && (problem.StartsWith("The state '", StringComparison.Ordinal)
-            || problem.StartsWith("The value of key '", StringComparison.Ordinal));
+    public bool HasUnreadableState => Marks > 0 && Worker is { HasUnreadableState: true };
 }

@@ -36,7 +36,7 @@ internal sealed partial class IndexWorker(
     private static readonly TimeSpan AuditPeriod = TimeSpan.FromDays(1);
 
     private readonly Lock gate = new();
-    private volatile string? problem;
+    private volatile WorkerRecord report = self;
     private long? warnedAt;
 
     private MultiDcKeyspace Keyspace => shards.Keyspace;
@@ -100,7 +100,7 @@ internal sealed partial class IndexWorker(
                 return false;
             }
 
-            var put = Do.PutBytes(key, StoredValue.OfJson(self with { Problem = problem }), ClaimLife);
+            var put = Do.PutBytes(key, StoredValue.OfJson(report), ClaimLife);
             return (await Keyspace.BatchAsync([Conditions.Unchanged(key, present)], [put], stop).ConfigureAwait(false)).Succeeded;
         }
         catch (MultiDcRejectedException full) when (full.Reason == RejectionReason.QuotaExceeded)
@@ -118,7 +118,7 @@ internal sealed partial class IndexWorker(
 
     // A key that does not expire has no worker. An operator or a restore has written it.
     private bool IsOwn(KeyValueEntry entry) =>
-        entry.Lease.IsNone || entry.Value.Span.IndexOf(System.Text.Encoding.UTF8.GetBytes(self.Id.ToString())) >= 0;
+        entry.Lease.IsNone || entry.Value.Span.IndexOf(System.Text.Encoding.UTF8.GetBytes(report.Id.ToString())) >= 0;
 
     private async Task KeepUpAsync(CancellationToken stop)
     {
@@ -131,13 +131,13 @@ internal sealed partial class IndexWorker(
             try
             {
                 var result = await upkeep.RunAsync(mayBeStale: pass > 0, stop).ConfigureAwait(false);
-                problem = result.Unreadable;
+                report = report with { Problem = result.Unreadable, HasUnreadableState = result.Unreadable is not null };
                 Warn(result.Unreadable);
                 pause = result.HasWorked ? BusyPause : RestAfter(time.GetElapsedTime(startedAt), result);
             }
             catch (Exception exception)
             {
-                problem = exception.Message;
+                report = report with { Problem = exception.Message, HasUnreadableState = false };
                 Report(exception, stop);
                 shards.Forget();
             }
