@@ -55,6 +55,27 @@ public sealed class RunningIndexTests : QueryTests
     }
 
     [Fact]
+    public async Task Each_construction_of_a_generic_class_has_its_own_grains_and_indexes()
+    {
+        GrainIndex<LabelGrain<int>, Purchase, string> ofNumbers = new("numbers", static label => label.Customer);
+        GrainIndex<LabelGrain<Purchase[]>, Purchase, string> ofArrays = new("arrays", static label => label.Customer);
+        await using var app = await StartAsync(
+            new(), "default", silo => silo.AddMultiDcGrainIndex(ofNumbers).AddMultiDcGrainIndex(ofArrays));
+        var queries = app.Services.GetRequiredService<IGrainQueries>();
+        await Task.WhenAll(queries.WaitForIndexAsync(ofNumbers), queries.WaitForIndexAsync(ofArrays)).WaitAsync(TimeSpan.FromMinutes(2));
+
+        var number = app.Grains.GetGrain<ILabelGrain<int>>(-7, "a/b");
+        var array = app.Grains.GetGrain<ILabelGrain<Purchase[]>>(-7, "a/b");
+        var text = app.Grains.GetGrain<ILabelGrain<string>>(-7, "a/b");
+        await Task.WhenAll(number.SetAsync("ada", 1), array.SetAsync("ada", []), text.SetAsync("ada", "note"));
+
+        Assert.Equal(number.GetGrainId(), (await queries.FindAsync(ofNumbers, "ada").SingleAsync()).Id);
+        Assert.Equal(array.GetGrainId(), (await queries.FindAsync(ofArrays, "ada").SingleAsync()).Id);
+        Assert.Equal(text.GetGrainId(), await queries.ListAsync<LabelGrain<string>>().SingleAsync());
+        Assert.Equal("note", (await queries.ScanAsync<LabelGrain<string>, Purchase>().SingleAsync()).State.Note);
+    }
+
+    [Fact]
     public async Task A_silo_does_not_start_with_an_index_in_a_range_keyspace()
     {
         await Store.Client.CreateKeyspaceAsync(new KeyspaceDescriptor("ranges", 1, default) { Partitioning = Partitioning.Range });
@@ -62,14 +83,16 @@ public sealed class RunningIndexTests : QueryTests
         Assert.Contains("needs a keyspace whose keys are distributed by hash", failure.ToString());
     }
 
-    private Task<AppHost> StartAsync(ClientFaults faults, string keyspace) => AppHost.StartAsync(builder =>
+    private Task<AppHost> StartAsync(ClientFaults faults, string keyspace) =>
+        StartAsync(faults, keyspace, static silo => silo.AddMultiDcGrainIndex(ByCustomer));
+
+    private Task<AppHost> StartAsync(ClientFaults faults, string keyspace, Action<ISiloBuilder> addIndexes) => AppHost.StartAsync(builder =>
     {
         builder.Services.AddSingleton(Store.CreateClient(faults));
-        builder.UseOrleans(silo => silo.UseLocalhostClustering().AddMultiDcGrainIndex(ByCustomer)
-            .AddMultiDcGrainStorageAsDefault(options =>
-            {
-                options.Application = "shop";
-                options.Keyspace = keyspace;
-            }));
+        builder.UseOrleans(silo => addIndexes(silo.UseLocalhostClustering().AddMultiDcGrainStorageAsDefault(options =>
+        {
+            options.Application = "shop";
+            options.Keyspace = keyspace;
+        })));
     });
 }

@@ -18,6 +18,10 @@ public sealed class VariedWorld : World
         });
         silo.AddMultiDcStreams("measured", static options => options.PoisonTimeout = TimeSpan.Zero);
         silo.AddMultiDcStreams("expiring", static options => options.ClientTimeout = TimeSpan.FromMilliseconds(200));
+        foreach (var index in IndexedWriter.Indexes)
+        {
+            silo.AddMultiDcGrainIndex(index);
+        }
     }
 
     // The client renews its subscriptions less often than the silos require.
