@@ -85,6 +85,11 @@ internal sealed class MembershipOperator(SimulatedWorld world, RunRandom random)
             return;
         }
 
+        if (isPossible && process.Pump is { } pump && DependsOnUnnoticedLoss(pump.Node, next!))
+        {
+            return;
+        }
+
         foreach (var newcomer in changes.Where(change => !current.Contains(change.Replica) && change.Kind != ConfigurationChangeKind.Remove))
         {
             Prepare(world.ReplicaWith(newcomer.Replica), newcomer.Kind == ConfigurationChangeKind.AddWitness);
@@ -101,6 +106,15 @@ internal sealed class MembershipOperator(SimulatedWorld world, RunRandom random)
                 leaving.UnionWith(changes.Where(static c => c.Kind == ConfigurationChangeKind.Remove).Select(static c => c.Replica));
             }
         });
+    }
+
+    // A newcomer cannot vote until it knows the group, so the leader requires a majority of the other voters. But for an election timeout,
+    // or for as long as its process is paused, it cannot know that a voter that has answered it is lost.
+    private bool DependsOnUnnoticedLoss(RaftNode leader, GroupConfiguration next)
+    {
+        ReplicaId[] lost = [.. next.Voters.Where(id => world.ReplicaWith(id).IsLost)];
+        var able = next.Voters.Except(lost).Count(leader.Configuration.Contains);
+        return able <= next.Voters.Length / 2 && lost.Any(id => leader.Hears(id) && leader.MatchOf(id) is not null);
     }
 
     private void BeginAsking()
