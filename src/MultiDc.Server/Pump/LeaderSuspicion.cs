@@ -72,8 +72,19 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
     /// True if the message must be dropped. With leader leases, each answered heartbeat renews the follower's promise not to vote, so the
     /// only safe way to leave a slow leader is to stop listening until the promise has expired.
     /// </summary>
-    public bool Ignores(RaftMessage message) =>
-        ignoredTicksLeft > 0 && message.Term == ignoredTerm && message is AppendRequest or HeartbeatRequest or QuiesceRequest;
+    public bool Ignores(RaftMessage message)
+    {
+        // A campaign would depose the leader, and the silo could stop before the election has ended.
+        if (message is TimeoutNowRequest)
+        {
+            return setup.Suspicions is { Fitness: Fitness.Stopping };
+        }
+
+        return ignoredTicksLeft > 0 && message.Term == ignoredTerm && message is AppendRequest or HeartbeatRequest or QuiesceRequest;
+    }
+
+    /// <summary>Begins a handover before the replica stops. Returns false if it does not lead, or if no other replica can.</summary>
+    public bool HandOverBeforeStop() => HandOverToFittest(timeouts: 1) || node.HandOverLeadership();
 
     public void CountTicks(int ticks)
     {
@@ -117,14 +128,16 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
             return;
         }
 
-        var timeouts = IsRetry ? RepeatedHandoverTimeouts : 1;
-        if (node.HandOverLeadership(id => members.Of(id) == Fitness.Healthy, timeouts)
-            || node.HandOverLeadership(id => members.Of(id) == Fitness.Doubtful, timeouts))
+        if (HandOverToFittest(IsRetry ? RepeatedHandoverTimeouts : 1))
         {
             NoteAttempt();
             PumpLog.LeavingDegradedSilo(setup.Logger, setup.Sender.Address);
         }
     }
+
+    private bool HandOverToFittest(int timeouts) =>
+        node.HandOverLeadership(id => members.Of(id) == Fitness.Healthy, timeouts)
+        || node.HandOverLeadership(id => members.Of(id) == Fitness.Doubtful, timeouts);
 
     private void WatchLeader(ISuspicions suspicions, int ticks)
     {

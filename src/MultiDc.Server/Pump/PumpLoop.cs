@@ -108,6 +108,8 @@ internal sealed partial class PumpLoop
 
     public LeaderPlacement Placement { get; }
 
+    public LeaderSuspicion Suspicion => suspicion;
+
     public PublishedLease Lease { get; }
 
     public ProbedReads Probes { get; }

@@ -207,14 +207,14 @@ internal sealed partial class ReplicaPump : IAsyncDisposable
     public Task<bool> MoveLeaderAsync(DatacenterId to) => turns.RunAsync(() => loop.Placement.MoveTo(to), false);
 
     /// <summary>
-    /// Before the silo stops: hands the leadership to the replica that can take over soonest, and sends watchers elsewhere, because Orleans
-    /// would wait for their calls. Ends when another replica leads. Ends immediately if this one does not lead, or no other replica can. It
-    /// has no time limit of its own.
+    /// Before the silo stops: hands the leadership to the fittest replica, and sends watchers elsewhere, because Orleans would wait for
+    /// their calls. Ends when another replica leads. Ends immediately if this one does not lead, or no other replica can. It has no time
+    /// limit of its own.
     /// </summary>
     public async Task HandOverLeadershipAsync()
     {
         History.SendAway();
-        if (await turns.RunAsync(() => loop.Node.HandOverLeadership(), false))
+        if (await turns.RunAsync(loop.Suspicion.HandOverBeforeStop, false))
         {
             await loop.Status.LostLeadership;
         }

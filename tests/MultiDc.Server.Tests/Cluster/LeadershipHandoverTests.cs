@@ -1,5 +1,8 @@
+using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Client;
 using MultiDc.Grains;
+using MultiDc.Server.Basics;
+using MultiDc.Server.Pump;
 using MultiDc.Testing.Cluster;
 using Xunit.Abstractions;
 
@@ -35,10 +38,12 @@ public sealed class LeadershipHandoverTests(ITestOutputHelper output)
         var others = cluster.Clients.Keys.Where(datacenter => datacenter != stopping.Datacenter).ToArray();
         cluster.Raft.Cut(others[0], others[1]);
         var late = LateHandovers(cluster);
+        var suspicions = stopping.Services.GetRequiredService<ISuspicions>();
         var stopped = stopping.StopAsync();
         var after = await cluster.WaitForReplicasAsync(
             "others lead in the next term", all => AreHandedOver(all) || AreElectedAgain(all) || LateHandovers(cluster) > late);
         await stopped;
+        Assert.Equal(Fitness.Stopping, suspicions.Fitness);
         cluster.Raft.Heal();
         if (AreHandedOver(after))
         {

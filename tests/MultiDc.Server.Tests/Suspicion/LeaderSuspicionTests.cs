@@ -51,6 +51,55 @@ public sealed class LeaderSuspicionTests
         Assert.Same(followers[1 - doubtful], group.Leader);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void A_stopping_leader_hands_over_to_the_fittest_follower(int degraded)
+    {
+        using var group = NewGroup(Node);
+        var leader = group.ElectLeader();
+        var followers = group.Followers;
+        followers[degraded].Suspicions.Fitness = Fitness.Degraded;
+        group.Tick(4);
+
+        Stop(leader);
+        group.Run();
+
+        Assert.Same(followers[1 - degraded], group.Leader);
+    }
+
+    [Fact]
+    public void A_degraded_successor_does_not_hand_the_leadership_back_to_a_stopping_silo()
+    {
+        using var group = NewGroup(Node);
+        var leader = group.ElectLeader();
+        var term = leader.Pump!.Status.Term;
+        Array.ForEach(group.Followers, static follower => follower.Suspicions.Fitness = Fitness.Degraded);
+        group.Tick(4);
+
+        Stop(leader);
+        group.Tick(5 * Timeout);
+
+        Assert.Equal(term.Next(), group.Leader.Pump!.Status.Term);
+        Assert.DoesNotContain(group.Network.Sent, parcel => parcel.Message is TimeoutNowRequest && parcel.Message.To == leader.Id);
+    }
+
+    [Fact]
+    public void A_stopping_silo_declines_a_handover_from_a_leader_that_does_not_know_yet()
+    {
+        using var group = NewGroup(Node);
+        var leader = group.ElectLeader();
+        var stopping = group.Followers[0];
+        Stop(stopping);
+
+        _ = leader.Pump!.TransferLeadershipAsync(stopping.Id);
+        group.Tick(2 * Timeout);
+
+        Assert.Contains(group.Network.Sent, static parcel => parcel.Message is TimeoutNowRequest);
+        Assert.Same(leader, group.Leader);
+        Assert.IsType<Applied>(group.Put(leader, group.OpenSession(leader), 1, "k", "v"));
+    }
+
     [Fact]
     public void A_degraded_leader_whose_handover_fails_is_replaced_although_it_is_heard()
     {
@@ -280,6 +329,13 @@ public sealed class LeaderSuspicionTests
 
     private static PumpGroup NewGroup(RaftNodeOptions node, ReplicaPumpOptions? options = null) =>
         new(nodeOptions: node, options: options, hasSuspicions: true);
+
+    // What a silo does first when it stops gracefully.
+    private static void Stop(Replica replica)
+    {
+        replica.Suspicions.Fitness = Fitness.Stopping;
+        _ = replica.Pump!.HandOverLeadershipAsync();
+    }
 
     private static void CommitWithoutSuccessor(PumpGroup group)
     {

@@ -37,8 +37,9 @@ internal sealed class HealthMonitor(HealthSettings settings) : ISuspicions
     private volatile HealthReport report = new(settings.Process, default, []);
     private volatile Fitness fitness;
     private volatile bool keepsLeaders;
+    private volatile bool isStopping;
 
-    public Fitness Fitness => fitness;
+    public Fitness Fitness => isStopping ? Fitness.Stopping : fitness;
 
     public bool KeepsLeaders => keepsLeaders;
 
@@ -52,6 +53,9 @@ internal sealed class HealthMonitor(HealthSettings settings) : ISuspicions
     public bool RefusesLeaders => report.Verdict is not null && fitness != Fitness.Healthy;
 
     public bool IsStoreHung => report.Delays.IsStoreHung;
+
+    /// <summary>From now on, the silo's replicas tell their groups that they must not become leaders.</summary>
+    public void NoteStopping() => isStopping = true;
 
     public bool IsSuspected(DatacenterId datacenter) => suspected.Contains(datacenter);
 
