@@ -7,6 +7,9 @@ namespace MultiDc.Raft;
 /// </summary>
 public sealed partial class RaftNode
 {
+    // A silent group cannot know who is present, so it refuses a change. It must still be awake when the caller retries.
+    private const int AwakeForRetryTimeouts = 20;
+
     /// <summary>
     /// Begins a change of the membership if this replica leads: in one step, or through a joint configuration (§4.3). The entry's payload
     /// is the whole configuration that results.
@@ -16,6 +19,11 @@ public sealed partial class RaftNode
     public ProposalResult ProposeConfiguration(IReadOnlyList<ConfigurationChange> changes, ConfigurationTransition transition)
     {
         ArgumentNullException.ThrowIfNull(changes);
+        if (IsQuiesced)
+        {
+            leadership?.Quiescing.Postpone(AwakeForRetryTimeouts * options.ElectionTimeoutTicks);
+        }
+
         Wake();
         if (leadership is not { } leading)
         {

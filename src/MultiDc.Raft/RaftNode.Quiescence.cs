@@ -155,7 +155,7 @@ public sealed partial class RaftNode
         leading.Heartbeat.MakeDue();
         foreach (var (_, follower) in leading.Followers)
         {
-            follower.Heard();
+            follower.AwaitAnswer();
         }
     }
 

@@ -111,17 +111,15 @@ internal sealed class Followers
     }
 
     /// <summary>
-    /// Whether a member, or this leader, was heard lately and knows the group by the configuration in force. It must have accepted
-    /// something from this leader, because no member counts as away during the first election timeout of a term.
+    /// Whether a member, or this leader, was heard lately and knows the group by the configuration in force. It must really have answered,
+    /// because no member counts as away for an election timeout after a term has begun or the group has woken.
     /// </summary>
-    public bool IsHere(ReplicaId member) =>
-        member == options.Id
-        || (Find(member) is { HasAccepted: true } follower && !IsAway(member) && follower.Match >= log.ConfigurationIndex);
+    public bool IsHere(ReplicaId member) => member == options.Id || (Find(member) is { HasAnswered: true } && KnowsGroup(member));
 
     /// <summary>Whether a member holds nearly all of the log, or keeps up with it (§4.2.1).</summary>
     public bool IsCaughtUp(ReplicaId member) =>
-        IsHere(member)
-        && Find(member) is { State: ProgressState.Replicate } follower
+        Find(member) is { State: ProgressState.Replicate } follower
+        && KnowsGroup(member)
         && (follower.KeepsUp || follower.Match.Value + (ulong)options.CatchUpEntries >= log.Last.Index.Value);
 
     /// <summary>Whether all were heard lately and hold the whole log.</summary>
@@ -180,6 +178,8 @@ internal sealed class Followers
     }
 
     private JointQuorum Quorum => new(log.Configuration);
+
+    private bool KnowsGroup(ReplicaId member) => all[member].HasAccepted && !IsAway(member) && all[member].Match >= log.ConfigurationIndex;
 
     private bool StaysPresent(ReplicaId voter) =>
         voter == options.Id || all[voter].TicksSinceHeard + options.HeartbeatTicks < options.ElectionTimeoutTicks;

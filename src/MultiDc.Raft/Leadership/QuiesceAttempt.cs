@@ -4,6 +4,7 @@ namespace MultiDc.Raft;
 internal sealed class QuiesceAttempt
 {
     private readonly SortedSet<ReplicaId> unanswered = [];
+    private int postponedTicks;
 
     /// <summary>The number of ticks since something happened.</summary>
     public int IdleTicks { get; private set; }
@@ -15,7 +16,14 @@ internal sealed class QuiesceAttempt
     public SortedSet<ReplicaId> Unanswered => unanswered;
 
     /// <summary>One unit of time has passed.</summary>
-    public void Tick(bool isIdle) => IdleTicks = isIdle ? IdleTicks + 1 : 0;
+    public void Tick(bool isIdle)
+    {
+        IdleTicks = isIdle && postponedTicks == 0 ? IdleTicks + 1 : 0;
+        postponedTicks = Math.Max(0, postponedTicks - 1);
+    }
+
+    /// <summary>The next ticks do not count as idle.</summary>
+    public void Postpone(int ticks) => postponedTicks = ticks;
 
     /// <summary>The members are asked from now on.</summary>
     public void Ask(ulong round, IEnumerable<ReplicaId> members)

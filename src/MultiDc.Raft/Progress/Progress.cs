@@ -73,6 +73,9 @@ internal sealed class Progress(LogIndex next, RaftNodeOptions options, bool agre
 
     public int TicksSinceHeard { get; private set; }
 
+    /// <summary>True if it has answered since the term began or the group last woke. Until then, it is only presumed present.</summary>
+    public bool HasAnswered { get; private set; }
+
     /// <summary>Whether nothing more may be sent before an answer comes.</summary>
     public bool IsPaused => State switch
     {
@@ -121,7 +124,18 @@ internal sealed class Progress(LogIndex next, RaftNodeOptions options, bool agre
         }
     }
 
-    public void Heard() => TicksSinceHeard = 0;
+    public void Heard()
+    {
+        TicksSinceHeard = 0;
+        HasAnswered = true;
+    }
+
+    /// <summary>The group has woken. The follower gets a whole election timeout to answer, as at the start of a term.</summary>
+    public void AwaitAnswer()
+    {
+        TicksSinceHeard = 0;
+        HasAnswered = false;
+    }
 
     /// <summary>
     /// A follower catches up in rounds (§4.2.1). In a round it gets all that was in the leader's log when the round began. It has caught

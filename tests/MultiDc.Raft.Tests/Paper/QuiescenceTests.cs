@@ -109,6 +109,30 @@ public sealed class QuiescenceTests
     }
 
     [Fact]
+    public void A_woken_leader_changes_the_membership_only_after_the_remaining_voters_have_answered()
+    {
+        var leader = Quiesced();
+        ConfigurationChange[] remove = [new(ConfigurationChangeKind.Remove, Id(2))];
+
+        // Replica 3 may have been lost while the group was silent, and without replica 2 nothing could be committed again.
+        Assert.Equal(ProposalRefusal.NotCaughtUp, leader.Node.ProposeConfiguration(remove, ConfigurationTransition.Auto).Refusal);
+        leader.Step(leader.Heard(2, 5));
+        Assert.Equal(ProposalRefusal.NotCaughtUp, leader.Node.ProposeConfiguration(remove, ConfigurationTransition.Auto).Refusal);
+        leader.Step(leader.Heard(3, 5));
+        Assert.True(leader.Node.ProposeConfiguration(remove, ConfigurationTransition.Auto).Accepted);
+    }
+
+    [Fact]
+    public void A_group_that_a_change_of_its_membership_has_woken_stays_awake_for_the_retry()
+    {
+        var leader = Quiesced();
+        leader.Node.ProposeConfiguration([new(ConfigurationChangeKind.Remove, Id(2))], ConfigurationTransition.Auto);
+
+        Assert.DoesNotContain("QuiesceRequest", Talk(leader, 10 * T, answerReads: true));
+        Assert.Contains("QuiesceRequest", Talk(leader, 12 * T, answerReads: true));
+    }
+
+    [Fact]
     public void Any_message_wakes_a_quiesced_leader_but_another_answer_to_its_request()
     {
         var leader = Quiesced();

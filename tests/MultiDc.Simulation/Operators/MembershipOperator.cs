@@ -114,7 +114,8 @@ internal sealed class MembershipOperator(SimulatedWorld world, RunRandom random)
     {
         ReplicaId[] lost = [.. next.Voters.Where(id => world.ReplicaWith(id).IsLost)];
         var able = next.Voters.Except(lost).Count(leader.Configuration.Contains);
-        return able <= next.Voters.Length / 2 && lost.Any(id => leader.Hears(id) && leader.MatchOf(id) is not null);
+        var isUnnoticed = !leader.IsQuiesced && lost.Any(id => leader.Hears(id) && leader.MatchOf(id) is not null);
+        return isUnnoticed && able <= next.Voters.Length / 2;
     }
 
     private void BeginAsking()
