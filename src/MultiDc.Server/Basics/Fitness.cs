@@ -12,6 +12,6 @@ internal enum Fitness
     /// <summary>It hands its leaders over.</summary>
     Degraded = 2,
 
-    /// <summary>It is stopping gracefully. It hands its leaders over once, and declines any that it is offered.</summary>
+    /// <summary>It is stopping gracefully. It hands its leaders over, and declines any that it is offered.</summary>
     Stopping = 3,
 }

@@ -84,7 +84,16 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
     }
 
     /// <summary>Begins a handover before the replica stops. Returns false if it does not lead, or if no other replica can.</summary>
-    public bool HandOverBeforeStop() => HandOverToFittest(timeouts: 1) || node.HandOverLeadership();
+    public bool HandOverBeforeStop()
+    {
+        if (HandOverToFittest(timeouts: 1) || node.HandOverLeadership(id => members.Of(id) == Fitness.Degraded, timeouts: 1))
+        {
+            return true;
+        }
+
+        // Nobody has caught up. The next best replica may be stopping too, and writes would wait in vain until it has declined.
+        return node.Configuration.Voters.All(id => members.Of(id) != Fitness.Stopping) && node.HandOverLeadership();
+    }
 
     public void CountTicks(int ticks)
     {
@@ -112,6 +121,11 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
         else if (own == Fitness.Degraded)
         {
             HandOver();
+        }
+        else if (own == Fitness.Stopping && !node.IsHandingOver)
+        {
+            // The first handover has failed, or this replica was elected after it.
+            HandOverBeforeStop();
         }
     }
 
@@ -147,11 +161,12 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
             return;
         }
 
-        var isLeaderDegraded = members.Of(node.Leader) == Fitness.Degraded && !suspicions.IsDegraded;
+        var mayJudgeLeader = suspicions.Fitness < Fitness.Degraded;
+        var isLeaderDegraded = members.Of(node.Leader) >= Fitness.Degraded && mayJudgeLeader;
         ticksUnderDegradedLeader = isLeaderDegraded ? ticksUnderDegradedLeader + ticks : 0;
 
         // Beside a witness, nothing is committed while the other full voter misses the leader, so a doubt about the leader is enough.
-        var isLeaderMissed = successorWaitsTicks > 0 && members.Of(node.Leader) != Fitness.Healthy && !suspicions.IsDegraded;
+        var isLeaderMissed = successorWaitsTicks > 0 && members.Of(node.Leader) != Fitness.Healthy && mayJudgeLeader;
         var isLeaderSlow =
             ticksUnderDegradedLeader > setup.Node.ElectionTimeoutTicks || suspicions.IsCongested(datacenter) || isLeaderMissed;
         if (node.TicksUntilLeaderIsLate == 0 && (isLeaderDegraded || suspicions.IsSuspected(datacenter)))

@@ -22,6 +22,21 @@ public sealed class HealthMonitorTests
     }
 
     [Theory]
+    [InlineData(2, false)]
+    [InlineData(600, true)]
+    public void A_stopping_silo_reports_that_and_keeps_its_verdict(int flushMs, bool isDegraded)
+    {
+        var silos = new MonitoredSilos();
+        silos["a"].FlushMs = flushMs;
+        silos["a"].Monitor.NoteStopping();
+        silos.Run(3);
+
+        Pump.ISuspicions suspicions = silos["a"].Monitor;
+        Assert.Equal(Fitness.Stopping, suspicions.Fitness);
+        Assert.Equal(isDegraded, suspicions.IsDegraded);
+    }
+
+    [Theory]
     [InlineData(700, 700, 700)]
     [InlineData(700, 400, 2)]
     [InlineData(80, 2, 2)]

@@ -101,6 +101,57 @@ public sealed class LeaderSuspicionTests
     }
 
     [Fact]
+    public void A_stopping_silo_does_not_leave_its_degraded_successor()
+    {
+        using var group = new PumpGroup(nodeOptions: Node, witnesses: 1, hasSuspicions: true);
+        var leader = group.ElectLeader();
+        group.Followers[0].Suspicions.Fitness = Fitness.Degraded;
+        group.Tick(4);
+
+        Stop(leader);
+        group.Tick(4);
+
+        var successor = group.Leader.Address.Place;
+        Assert.NotEqual(leader.Address.Place, successor);
+        for (var tick = 0; tick < 2 * Timeout; tick++)
+        {
+            group.Tick(1);
+            Assert.Equal(successor, leader.Pump!.Status.Leader);
+        }
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void A_stopping_leader_prefers_a_degraded_follower_to_one_that_is_stopping_too(int stopping)
+    {
+        using var group = NewGroup(Node);
+        var leader = group.ElectLeader();
+        var followers = group.Followers;
+        Stop(followers[stopping]);
+        followers[1 - stopping].Suspicions.Fitness = Fitness.Degraded;
+        group.Tick(4);
+
+        Stop(leader);
+        group.Run();
+
+        Assert.Same(followers[1 - stopping], group.Leader);
+    }
+
+    [Fact]
+    public void A_replica_that_is_elected_while_its_silo_stops_hands_over()
+    {
+        using var group = NewGroup(Node);
+        var leader = group.ElectLeader();
+
+        // The silo's own request for a handover came when this replica was still a candidate.
+        leader.Suspicions.Fitness = Fitness.Stopping;
+        group.Tick(4);
+
+        Assert.NotSame(leader, group.Leader);
+    }
+
+    [Fact]
     public void A_degraded_leader_whose_handover_fails_is_replaced_although_it_is_heard()
     {
         using var group = NewGroup(Node);

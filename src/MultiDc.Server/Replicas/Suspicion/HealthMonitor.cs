@@ -41,6 +41,8 @@ internal sealed class HealthMonitor(HealthSettings settings) : ISuspicions
 
     public Fitness Fitness => isStopping ? Fitness.Stopping : fitness;
 
+    public bool IsDegraded => fitness == Fitness.Degraded;
+
     public bool KeepsLeaders => keepsLeaders;
 
     /// <summary>This silo's answer to a ping.</summary>
