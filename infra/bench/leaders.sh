@@ -3,18 +3,22 @@
 
 has_keyspace() { is_multidc "$1" || [ "$1" = grain-multidc ]; }
 
-# Prints auto, spread or together. Earlier releases do not gather their leaders.
+# Releases before 0.4.0 do not gather their leaders.
+has_leader_policies() { ! is_one_of "${1%%+*}" multidc-0.2.0 multidc-0.3.0; }
+
+# Prints auto, spread or together.
 leaders_of() {
     case $1 in
         *+together*) echo together ;;
         *+spread*) echo spread ;;
-        multidc-*) echo "${leaders/auto/spread}" ;;
-        *) echo "$leaders" ;;
+        *) if has_leader_policies "$1"; then echo "$leaders"; else echo "${leaders/auto/spread}"; fi ;;
     esac
 }
 
 keep_leaders_spread() {
-    if has_keyspace "$1" && ! is_release "$1" && [ "$(leaders_of "$1")" = spread ]; then alter_keyspace "$1" --leaders spread; fi
+    if has_keyspace "$1" && has_leader_policies "$1" && [ "$(leaders_of "$1")" = spread ]; then
+        alter_keyspace "$1" --leaders spread
+    fi
 }
 
 # Elections may give all shards to the silo that was up first. Today's program moves the leaders of all releases.
@@ -48,7 +52,7 @@ gather_leaders() {
             for origin in "${origins[@]}"; do
                 "$local_sh" multidc "$origin" bench put --keyspace "$(keyspace_of "$system")" --no-load --keys "$(keys_of "$system")" \
                     --value-bytes "$value_bytes" --clients 16 --warm-up 0 --seconds $((gather_seconds + 30)) \
-                    >>"$results/progress.log" 2>&1 &
+                    --config "$(client_dc=$origin config_of "$system")" >>"$results/progress.log" 2>&1 &
                 writers[$system]+=" $!"
             done
         fi
