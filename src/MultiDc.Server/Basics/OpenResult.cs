@@ -23,6 +23,28 @@ internal sealed record Opened(IReplicaStorage Storage, ShardDescriptor Descripto
         ? ConfigurationCodec.Decode(entry.Payload)
         : Storage.Recovered.Snapshot.Configuration;
 
+    /// <summary>
+    /// True if the group may need this replica's vote: it is a member, or it was a voter and does not know that its removal is committed
+    /// (dissertation §4.2.2).
+    /// </summary>
+    public bool MayBeNeeded(ReplicaId replica)
+    {
+        if (Configuration.Contains(replica))
+        {
+            return true;
+        }
+
+        var recovered = Storage.Recovered;
+        var changes = recovered.Entries.Where(static entry => entry.Kind == EntryKind.Configuration).ToArray();
+        if (changes.Length == 0 || changes[^1].Index <= recovered.HardState.Commit || changes[^1].Index <= recovered.Applied)
+        {
+            return false;
+        }
+
+        var before = changes.Length > 1 ? ConfigurationCodec.Decode(changes[^2].Payload) : recovered.Snapshot.Configuration;
+        return before.IsVoter(replica);
+    }
+
     /// <summary>The replica as a member of its group.</summary>
     public GroupMember MemberAt(ReplicaAddress replica) => new(replica, Replacement ?? GroupMembers.IdOf(replica.Place));
 

@@ -47,6 +47,26 @@ public sealed class GroupJoinerTests
         Assert.True(joiner.Member.IsCompleted);
     }
 
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(1, false)]
+    public async Task A_voter_whose_removal_is_not_committed_takes_part_without_a_leader(ulong commit, bool takesPart)
+    {
+        var store = new MemoryReplicaStore(new(new("test", Guid.NewGuid())));
+        var self = GroupMembers.IdOf(OpeningsWorld.A.Datacenter, store.Identity.StoreId);
+        var name = new ReplicaName(OpeningsWorld.A.ToString());
+        var storage = (await store.OpenAsync(name, new(GroupConfiguration.None with { Voters = [self] })))!;
+        var payload = new System.Buffers.ArrayBufferWriter<byte>();
+        ConfigurationCodec.Encode(GroupConfiguration.None with { Voters = [new(7)] }, payload);
+        var removal = new LogEntry(new(new(1), new(1)), EntryKind.Configuration, payload.WrittenMemory);
+        await storage.WriteAsync(new() { HardState = new(new(1), ReplicaId.None, new(commit)), Entries = [removal] });
+
+        await using var joiner = JoinerOf(store, (await store.OpenAsync(name, null))!, self, new(JoinOutcome.NotLeader, false, ""));
+        joiner.Start();
+
+        Assert.Equal(takesPart, joiner.Member.IsCompleted);
+    }
+
     [Fact]
     public async Task The_leader_is_looked_for_where_the_ring_lists_replicas_now()
     {
@@ -62,9 +82,17 @@ public sealed class GroupJoinerTests
     {
         var store = new MemoryReplicaStore(new(new("test", Guid.NewGuid())));
         var storage = (await store.OpenAsync(new(OpeningsWorld.A.ToString()), new(GroupConfiguration.None)))!;
+        ReplicaId? replacement = replaces ? GroupMembers.IdOf(OpeningsWorld.A.Datacenter, store.Identity.StoreId) : null;
+        return JoinerOf(store, storage, replacement, ofItself, asked, listed);
+    }
+
+    private static GroupJoiner JoinerOf(
+        MemoryReplicaStore store, IReplicaStorage storage, ReplicaId? replacement, JoinReply? ofItself, List<DatacenterId>? asked = null,
+        ImmutableArray<DatacenterId> listed = default)
+    {
         var opened = new Opened(storage, new(HashRange.Full, [OpeningsWorld.A.Datacenter, OpeningsWorld.B, OpeningsWorld.C], []), Guid.NewGuid())
         {
-            Replacement = replaces ? GroupMembers.IdOf(OpeningsWorld.A.Datacenter, store.Identity.StoreId) : null,
+            Replacement = replacement,
         };
         var links = new FakeLinks(OpeningsWorld.A.Datacenter, [OpeningsWorld.A.Datacenter, OpeningsWorld.B, OpeningsWorld.C])
         {

@@ -40,8 +40,8 @@ internal sealed partial class GroupJoiner(
     public string Detail { get; private set; } = "it has not asked a leader yet";
 
     /// <summary>
-    /// Starts. If the replica's own log names it as a member, it does not wait for the leader: that may be gone, and the election of the
-    /// next one may need this replica's vote.
+    /// Starts. If the replica's own log says that it may still be a member, it does not wait for the leader: that may be gone, and the
+    /// election of the next one may need this replica's vote.
     /// </summary>
     public void Start()
     {
@@ -51,7 +51,7 @@ internal sealed partial class GroupJoiner(
             return;
         }
 
-        if (opened.Configuration.Contains(id))
+        if (opened.MayBeNeeded(id))
         {
             member.TrySetResult();
         }
