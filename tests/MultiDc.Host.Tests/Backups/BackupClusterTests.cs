@@ -37,10 +37,10 @@ public sealed class BackupClusterTests
         using var stop = new CancellationTokenSource();
         var writing = Task.WhenAll(Enumerable.Range(0, 4).Select(seed => WriteOnAsync(cluster.Client, seed, writes, stop.Token)));
 
-        // The backup is killed when some of the keys are read.
+        // The backup is killed when some of the keys are read. It must be slow enough that it cannot end first, even on a busy machine.
         using (var kill = new CancellationTokenSource())
         {
-            var killed = run.RunAsync(["create", "--max-rate", "4MB"], kill.Token);
+            var killed = run.RunAsync(["create", "--max-rate", "500kB"], kill.Token);
             var list = Path.Combine(run.Folder.Unfinished, "default.parts");
             await cluster.WaitAsync(
                 "the first parts", () => Task.FromResult(File.Exists(list) ? new FileInfo(list).Length : 0), static length => length > 300,
