@@ -57,6 +57,14 @@ internal sealed class ReplicaRecords(IReplicaStore store)
     /// <summary>Records that this store is about to ask the others to accept it as the replica's home.</summary>
     public async ValueTask SetFoundingAsync(ReplicaAddress replica) => await store.AddRecordAsync($"founding/{replica}", ReadOnlyMemory<byte>.Empty);
 
+    /// <summary>Records that this store is about to claim a replica of a shard that has this descriptor now.</summary>
+    public async ValueTask SetFoundingAsync(ReplicaAddress replica, ShardDescriptor descriptor) =>
+        await store.AddRecordAsync($"founding/{replica}", descriptor.Serialize());
+
+    /// <summary>The shard's descriptor when this store first claimed the replica. Null if none was recorded.</summary>
+    public async ValueTask<ShardDescriptor?> GetFoundingDescriptorAsync(ReplicaAddress replica) =>
+        await store.GetRecordAsync($"founding/{replica}") is { IsEmpty: false } bytes ? ShardDescriptor.Deserialize(bytes.Span) : null;
+
     /// <summary>Records that the ring's shard names this store as the replica's home.</summary>
     public async ValueTask SetClaimedAsync(ReplicaAddress replica) => await store.AddRecordAsync($"claimed/{replica}", ReadOnlyMemory<byte>.Empty);
 

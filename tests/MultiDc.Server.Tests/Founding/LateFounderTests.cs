@@ -16,6 +16,11 @@ public sealed class LateFounderTests
     [Trait("Tier", "long")]
     public Task Two_thousand_fresh_seeds_find_no_violation() => SweepAsync(seeds: 2_000);
 
+    // The founder has claimed its replica but not created it. Its removal is ordered, together with an addition, and then taken back.
+    [Fact]
+    public Task A_founder_that_was_interrupted_before_a_change_begins_with_the_first_members() =>
+        Task.Run(() => RunSeedAsync(115_520_842));
+
     // The test's own synchronization context would take continuations to other threads.
     private static Task SweepAsync(int seeds) => Task.Run(async () =>
     {
@@ -23,18 +28,7 @@ public sealed class LateFounderTests
         var orders = new SortedSet<string>();
         foreach (var seed in Enumerable.Range((int)(TestSeed.First % 1_000_000_000), seeds))
         {
-            var random = new Random(seed);
-            var world = new LateFounderWorld(random);
-            var admin = new LateFounderOperator(world, random);
-            try
-            {
-                await RunAsync(world, admin, random);
-            }
-            catch (XunitException violation)
-            {
-                Assert.Fail($"seed {seed}: {violation.Message}");
-            }
-
+            var (world, admin) = await RunSeedAsync(seed);
             lateFoundings += world.LateFoundings;
             orders.UnionWith(admin.DoneDuringAbsence);
         }
@@ -42,6 +36,23 @@ public sealed class LateFounderTests
         Assert.InRange(lateFoundings, seeds / 4, int.MaxValue);
         Assert.Equal(["drop", "move", "split"], orders);
     });
+
+    private static async Task<(LateFounderWorld World, LateFounderOperator Admin)> RunSeedAsync(int seed)
+    {
+        var random = new Random(seed);
+        var world = new LateFounderWorld(random);
+        var admin = new LateFounderOperator(world, random);
+        try
+        {
+            await RunAsync(world, admin, random);
+        }
+        catch (XunitException violation)
+        {
+            Assert.Fail($"seed {seed}: {violation.Message}");
+        }
+
+        return (world, admin);
+    }
 
     private static async Task RunAsync(LateFounderWorld world, LateFounderOperator admin, Random random)
     {

@@ -14,8 +14,8 @@ namespace MultiDc.Server.Replicas.Founding;
 /// shard cannot become the home of another one in the same datacenter.
 /// <para>
 /// A keyspace's replica is founded as soon as its store is the first home, whether or not the other replicas run. Its configuration
-/// contains all of them, so to Raft a late founder is a member that was partitioned from the beginning. It reads the same configuration
-/// from the ring as the others did, because a change of replicas begins only while all replicas that stay are running.
+/// contains all of them, so to Raft a late founder is a member that was partitioned from the beginning. It uses the configuration that
+/// the ring had at its first claim. That is the one that the others used, because a change of replicas keeps no replica without a home.
 /// </para>
 /// <para>
 /// The ring's own shard has no register yet. Before one of its replicas is founded, it introduces its store to all the others, each of
@@ -126,9 +126,18 @@ internal sealed partial class ReplicaFounder(
                 return notBegun;
             }
 
-            if ((await records.GetMemberAsync(replica)).IsFounder && await FoundAsync(replica, found) is { } notFounded)
+            if ((await records.GetMemberAsync(replica)).IsFounder)
             {
-                return notFounded;
+                // The keyspace's replicas may have changed since an attempt that was interrupted after its claim.
+                if (await records.GetFoundingDescriptorAsync(replica) is { } first)
+                {
+                    found = first with { NeedsIntroductions = found.NeedsIntroductions };
+                }
+
+                if (await FoundAsync(replica, found) is { } notFounded)
+                {
+                    return notFounded;
+                }
             }
 
             await records.SetFoundedAsync(replica, found);
@@ -171,7 +180,7 @@ internal sealed partial class ReplicaFounder(
             return await records.IsClaimedAsync(replica) ? null : await BeginMemberAsync(replica);
         }
 
-        await records.SetFoundingAsync(replica);
+        await records.SetFoundingAsync(replica, found);
         return await ClaimAsync(replica, found);
     }
 
