@@ -258,9 +258,17 @@ internal sealed partial class SeatedReplica
             }
 
             alone = there.WhenAloneAsync();
-            if (!HasLeft(there.Pump.Status))
+            var hasLeft = HasLeft(there.Pump.Status);
+            if (!hasLeft && !HasOnlySeat())
             {
                 presenter.PresentToAll();
+            }
+            else if (!hasLeft)
+            {
+                if (await claims.HasMovedAwayAsync(Address))
+                {
+                    return new MovedAway("its successor has its place");
+                }
             }
             else if (await claims.FindSuccessorAsync(Address) is { } successor)
             {
@@ -275,6 +283,9 @@ internal sealed partial class SeatedReplica
 
     private bool HasLeft(PumpStatus status) =>
         status is { IsConfigurationCommitted: true, Configuration.Voters.Length: > 0 } && !status.Configuration.Contains(replica.Id);
+
+    private bool HasOnlySeat() =>
+        Others().Where(other => Configuration.IsVoter(other.Id)).All(other => other.Replica.Place.Seat() == Address.Place.Seat());
 
     private void PresentToLaterMembers()
     {

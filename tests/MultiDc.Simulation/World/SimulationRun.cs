@@ -176,7 +176,7 @@ internal sealed class SimulationRun(ulong seed, TextWriter? conversation = null)
                 (until, best) = (world.Events.Now + withoutProgress, progress);
             }
 
-            if (world.Events.Now > until || world.Events.Now > latest)
+            if (world.Events.Now > until + world.Logger.LongestRebuildPause || world.Events.Now > latest)
             {
                 Convergence.Fail(world, missing);
             }
