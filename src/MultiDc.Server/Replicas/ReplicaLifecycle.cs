@@ -245,6 +245,7 @@ internal sealed partial class ReplicaLifecycle : IAsyncDisposable
     // this member, and sends it nothing any more.
     private async Task<NotHere?> RunUntilReplacedAsync(RunningReplica replica, Task ended)
     {
+        var removal = new RemovalCheck(Activation.Address, claims, Activation.StepAsideIfElsewhereAsync, Entry.PresentToAll);
         var changed = Memory.Members.WhenChangedAsync();
         Entry.PresentToLaterMembers();
         while (await Task.WhenAny(ended, replica.WhenAloneAsync(), changed).WaitAsync(Activation.Closing) is var first && first != ended)
@@ -254,32 +255,9 @@ internal sealed partial class ReplicaLifecycle : IAsyncDisposable
                 changed = Memory.Members.WhenChangedAsync();
                 Entry.PresentToLaterMembers();
             }
-            else if (!replica.HasLeft && !Memory.HasOnlySeat)
-            {
-                // It may have been cut off while it was removed. The others know.
-                Entry.PresentToAll();
-            }
-            else if (!replica.HasLeft)
-            {
-                // Nobody else votes, except perhaps the next member of this seat. So only the ring knows, or the silo of that member.
-                if (await claims.HasMovedAwayAsync(Activation.Address) || await Activation.StepAsideIfElsewhereAsync())
-                {
-                    return new MovedAway("its successor has its place");
-                }
-            }
-            else if (await claims.FindSuccessorAsync(Activation.Address) is { } successor)
+            else if (await removal.RunAsync(replica.HasLeft, Memory.HasOnlySeat) is { } successor)
             {
                 return successor;
-            }
-            else if (await Activation.StepAsideIfElsewhereAsync())
-            {
-                // The ring does not answer. If this was a replica of its own shard, it may need the successor for that.
-                return new MovedAway("its successor has its place");
-            }
-            else
-            {
-                // Its log may end before it became a member, and name only members that are gone.
-                Entry.PresentToAll();
             }
         }
 

@@ -229,13 +229,14 @@ internal sealed partial class SeatedReplica
 
     private async Task<NotHere> RunUntilReplacedAsync(RunningReplica there)
     {
+        var removal = new RemovalCheck(Address, claims, static () => ValueTask.FromResult(false), presenter!.PresentToAll);
         var changed = Members.WhenChangedAsync();
         var alone = there.WhenAloneAsync();
         PresentToLaterMembers();
         for (var looks = 1; ; looks++)
         {
             await Task.Delay(Look, replica.Clock);
-            if (presenter!.Refused.IsCompleted || joiner.Refused.IsCompleted)
+            if (presenter.Refused.IsCompleted || joiner.Refused.IsCompleted)
             {
                 return await (presenter.Refused.IsCompleted ? presenter.Refused : joiner.Refused);
             }
@@ -258,31 +259,12 @@ internal sealed partial class SeatedReplica
             }
 
             alone = there.WhenAloneAsync();
-            var hasLeft = HasLeft(there.Pump.Status);
-            if (!hasLeft && !HasOnlySeat())
-            {
-                presenter.PresentToAll();
-            }
-            else if (!hasLeft)
-            {
-                if (await claims.HasMovedAwayAsync(Address))
-                {
-                    return new MovedAway("its successor has its place");
-                }
-            }
-            else if (await claims.FindSuccessorAsync(Address) is { } successor)
+            if (await removal.RunAsync(there.HasLeft, HasOnlySeat()) is { } successor)
             {
                 return successor;
             }
-            else
-            {
-                presenter.PresentToAll();
-            }
         }
     }
-
-    private bool HasLeft(PumpStatus status) =>
-        status is { IsConfigurationCommitted: true, Configuration.Voters.Length: > 0 } && !status.Configuration.Contains(replica.Id);
 
     private bool HasOnlySeat() =>
         Others().Where(other => Configuration.IsVoter(other.Id)).All(other => other.Replica.Place.Seat() == Address.Place.Seat());
