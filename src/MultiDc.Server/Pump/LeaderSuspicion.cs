@@ -24,6 +24,7 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
     private int ignoredTicksLeft;
     private int pauseTimeouts;
     private long ticksSinceAttempt;
+    private Term watchedTerm;
     private int ticksUnderDegradedLeader;
     private int successorWaitsTicks;
     private bool wasLastLeader;
@@ -155,9 +156,15 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
 
     private void WatchLeader(ISuspicions suspicions, int ticks)
     {
+        if (node.Term != watchedTerm)
+        {
+            watchedTerm = node.Term;
+            ticksUnderDegradedLeader = 0;
+        }
+
+        // A leader behind a narrow link is often late, forgotten and heard again. That must not restart the count.
         if (setup.Members.DatacenterOf(node.Leader) is not { } datacenter)
         {
-            ticksUnderDegradedLeader = 0;
             return;
         }
 
