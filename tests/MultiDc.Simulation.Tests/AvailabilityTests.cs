@@ -57,6 +57,9 @@ public sealed class AvailabilityTests(ITestOutputHelper output)
     [InlineData(20270705919)] // A leader with lossy links steps down, and wins the next election.
     [InlineData(20270705946)] // An overload moves the leaders to the only datacenter with a single replica.
     [InlineData(20270904244)] // A leader wins again after a network partition, and hands over afterwards.
+    [InlineData(20270108239)] // Leaders move between two silos of the datacenter whose links lose packets.
+    [InlineData(31270105522)] // A leader that has stepped down wins again, although the only successor could have won.
+    [InlineData(31270105660)] // The same, and a client loses its lease.
     [InlineData(10667585900010175)] // A degraded leader is late so often that its followers never count a whole election timeout.
     public async Task A_seed_that_once_failed_finds_no_violation(long seed) =>
         Assert.StartsWith("no violation", await world.RunAsync(["run", "--seed", $"{seed}"]), StringComparison.Ordinal);

@@ -28,6 +28,7 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
     private int ticksUnderDegradedLeader;
     private int successorWaitsTicks;
     private bool wasLastLeader;
+    private bool wasOnlySuccessorBehind;
 
     // The leader's commit index when it last sent entries.
     private LogIndex? appendedCommit;
@@ -106,10 +107,14 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
         var own = suspicions.Fitness;
         wasLastLeader = node.Leader.IsNone ? wasLastLeader : node.Leader == node.Id;
 
-        // A leader that has lost its majority would probably lose it again. But it steps down only after an election timeout, and if its
-        // only successor has not won by the next one, that replica is probably behind.
+        if (node.Role == RaftRole.Leader)
+        {
+            wasOnlySuccessorBehind = HasOneSuccessor && IsWitnessAheadOfSuccessor();
+        }
+
+        // A leader that has lost its majority would probably lose it again, so it waits for the others, unless none of them can win.
         var hasSteppedDown = wasLastLeader && node.Leader.IsNone;
-        node.CampaignsLast = (own != Fitness.Healthy || hasSteppedDown) && !(wasLastLeader && HasOneSuccessor);
+        node.CampaignsLast = (own != Fitness.Healthy || hasSteppedDown) && !(wasLastLeader && wasOnlySuccessorBehind);
         successorWaitsTicks = Math.Max(0, successorWaitsTicks - ticks);
         ticksSinceAttempt += ticks;
         ignoredTicksLeft = Math.Max(0, ignoredTicksLeft - ticks);
@@ -121,7 +126,7 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
         }
         else if (own == Fitness.Degraded)
         {
-            HandOver();
+            HandOver(suspicions);
         }
         else if (own == Fitness.Stopping && !node.IsHandingOver)
         {
@@ -130,25 +135,45 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
         }
     }
 
+    private bool IsWitnessAheadOfSuccessor()
+    {
+        var group = node.Configuration;
+        var successor = group.Voters.FirstOrDefault(id => id != node.Id && !group.IsWitness(id));
+        foreach (var witness in group.Witnesses)
+        {
+            if (node.MatchOf(witness) > node.MatchOf(successor))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
     private void NoteAttempt()
     {
         pauseTimeouts = IsRetry ? Math.Clamp(2 * pauseTimeouts, FirstPauseTimeouts, LongestPauseTimeouts) : FirstPauseTimeouts;
         ticksSinceAttempt = 0;
     }
 
-    private void HandOver()
+    private void HandOver(ISuspicions suspicions)
     {
         if (!MayAttempt || node.IsHandingOver)
         {
             return;
         }
 
-        if (HandOverToFittest(IsRetry ? RepeatedHandoverTimeouts : 1))
+        // The other silos of this datacenter use the same links, even if they have not noticed yet that these are slow.
+        var timeouts = IsRetry ? RepeatedHandoverTimeouts : 1;
+        if ((suspicions.HasSlowNetwork && HandOverToOtherDatacenter(timeouts)) || HandOverToFittest(timeouts))
         {
             NoteAttempt();
             PumpLog.LeavingDegradedSilo(setup.Logger, setup.Sender.Address);
         }
     }
+
+    private bool HandOverToOtherDatacenter(int timeouts) => node.HandOverLeadership(
+        id => members.Of(id) == Fitness.Healthy && setup.Members.DatacenterOf(id) != setup.Sender.Address.Datacenter, timeouts);
 
     private bool HandOverToFittest(int timeouts) =>
         node.HandOverLeadership(id => members.Of(id) == Fitness.Healthy, timeouts)

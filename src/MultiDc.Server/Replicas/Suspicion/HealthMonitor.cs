@@ -43,6 +43,8 @@ internal sealed class HealthMonitor(HealthSettings settings) : ISuspicions
 
     public bool IsDegraded => fitness == Fitness.Degraded;
 
+    public bool HasSlowNetwork => report.Verdict is { Cause: SlowPart.Network };
+
     public bool KeepsLeaders => keepsLeaders;
 
     /// <summary>This silo's answer to a ping.</summary>
