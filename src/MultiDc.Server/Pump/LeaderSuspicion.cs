@@ -28,7 +28,7 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
     private int ticksUnderDegradedLeader;
     private int successorWaitsTicks;
     private bool wasLastLeader;
-    private bool wasOnlySuccessorBehind;
+    private bool wasNeededForElection;
 
     // The leader's commit index when it last sent entries.
     private LogIndex? appendedCommit;
@@ -109,12 +109,12 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
 
         if (node.Role == RaftRole.Leader)
         {
-            wasOnlySuccessorBehind = HasOneSuccessor && IsWitnessAheadOfSuccessor();
+            wasNeededForElection = HasOneSuccessor && (node.Configuration.Witnesses.IsEmpty || IsWitnessAheadOfSuccessor());
         }
 
-        // A leader that has lost its majority would probably lose it again, so it waits for the others, unless none of them can win.
+        // A leader that has lost its majority would probably lose it again, so it waits, unless the others cannot win without it.
         var hasSteppedDown = wasLastLeader && node.Leader.IsNone;
-        node.CampaignsLast = (own != Fitness.Healthy || hasSteppedDown) && !(wasLastLeader && wasOnlySuccessorBehind);
+        node.CampaignsLast = (own != Fitness.Healthy || hasSteppedDown) && !(wasLastLeader && wasNeededForElection);
         successorWaitsTicks = Math.Max(0, successorWaitsTicks - ticks);
         ticksSinceAttempt += ticks;
         ignoredTicksLeft = Math.Max(0, ignoredTicksLeft - ticks);
@@ -141,7 +141,7 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
         var successor = group.Voters.FirstOrDefault(id => id != node.Id && !group.IsWitness(id));
         foreach (var witness in group.Witnesses)
         {
-            if (node.MatchOf(witness) > node.MatchOf(successor))
+            if (node.MatchOf(witness) > (node.MatchOf(successor) ?? LogIndex.Zero))
             {
                 return true;
             }

@@ -290,16 +290,30 @@ public sealed class LeaderSuspicionTests
         var leader = group.ElectLeader();
         CommitWithoutSuccessor(group);
         leader.Suspicions.Fitness = Fitness.Degraded;
-        group.Network.CutOff.Add(leader.Address.Datacenter);
-        for (var i = 0; i < 3 * Timeout && leader.Pump!.Status.Leader is not null; i++)
-        {
-            group.Tick(1);
-        }
+        AssertReturnsPromptly(group, leader);
+    }
 
-        Assert.Null(leader.Pump!.Status.Leader);
-        group.Network.CutOff.Remove(leader.Address.Datacenter);
-        group.Tick((2 * Timeout) - 1);
-        Assert.Equal(leader.Address.Place, leader.Pump.Status.Leader);
+    [Fact]
+    public void A_leader_that_has_stepped_down_does_not_wait_longer_for_a_successor_that_never_answered()
+    {
+        using var group = new PumpGroup(nodeOptions: Node, witnesses: 1, hasSuspicions: true);
+        var lost = group.ElectLeader();
+        var leader = group.Followers[0];
+        group.Network.CutOff.Add(lost.Address.Datacenter);
+        group.Tick(6 * Timeout);
+        Assert.Equal(leader.Address.Place, leader.Pump!.Status.Leader);
+        AssertReturnsPromptly(group, leader);
+    }
+
+    [Fact]
+    public void A_leader_that_has_stepped_down_does_not_wait_longer_in_a_group_of_two()
+    {
+        using var group = new PumpGroup(size: 2, nodeOptions: Node, hasSuspicions: true);
+        var leader = group.ElectLeader();
+        var session = group.OpenSession(leader);
+        group.Network.CutOff.Add(leader.Address.Datacenter);
+        _ = PumpGroup.Propose(leader, Writes.Put(session, 1, "k", "v"));
+        AssertReturnsPromptly(group, leader);
     }
 
     [Theory]
@@ -386,6 +400,21 @@ public sealed class LeaderSuspicionTests
     {
         replica.Suspicions.Fitness = Fitness.Stopping;
         _ = replica.Pump!.HandOverLeadershipAsync();
+    }
+
+    // Cuts the leader off until it steps down. With the additional wait, its next campaign would take at least two election timeouts.
+    private static void AssertReturnsPromptly(PumpGroup group, Replica leader)
+    {
+        group.Network.CutOff.Add(leader.Address.Datacenter);
+        for (var i = 0; i < 3 * Timeout && leader.Pump!.Status.Leader is not null; i++)
+        {
+            group.Tick(1);
+        }
+
+        Assert.Null(leader.Pump!.Status.Leader);
+        group.Network.CutOff.Remove(leader.Address.Datacenter);
+        group.Tick((2 * Timeout) - 1);
+        Assert.Equal(leader.Address.Place, leader.Pump.Status.Leader);
     }
 
     private static void CommitWithoutSuccessor(PumpGroup group)
