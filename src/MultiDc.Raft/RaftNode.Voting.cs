@@ -36,7 +36,11 @@ public sealed partial class RaftNode
         var granted = isWorthy && !HoldsVoteBack(leadershipTransfer: false);
         Send(new PreVoteResponse(Id, request.From, granted ? request.Term : Term, granted));
         preVoteHeldBack = isWorthy && !granted && Role != RaftRole.Leader ? request : null;
-        if (!granted && request.Term > Term)
+        if (granted)
+        {
+            missedLeader.AwaitVoteRequest(options.ElectionTimeoutTicks / 2);
+        }
+        else if (request.Term > Term)
         {
             Hit(Configuration.Voters.IsEmpty ? RaftProbe.VoteRefusedWithoutConfiguration
                 : noVoteTicksLeft > 0 ? RaftProbe.PreVoteRefusedAfterRestart

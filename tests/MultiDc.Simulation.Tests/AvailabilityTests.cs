@@ -58,6 +58,7 @@ public sealed class AvailabilityTests(ITestOutputHelper output)
     [InlineData(20270705946)] // An overload moves the leaders to the only datacenter with a single replica.
     [InlineData(20270904244)] // A leader wins again after a network partition, and hands over afterwards.
     [InlineData(20270108239)] // Leaders move between two silos of the datacenter whose links lose packets.
+    [InlineData(20270112440)] // A witness returns to a slow leader between its pre-vote and its vote.
     [InlineData(31270105522)] // A leader that has stepped down wins again, although the only successor could have won.
     [InlineData(31270105660)] // The same, and a client loses its lease.
     [InlineData(10667585900010175)] // A degraded leader is late so often that its followers never count a whole election timeout.

@@ -8,6 +8,7 @@ internal sealed class MissedLeader
     private Term lastTerm;
     private int lateTicksLeft;
     private bool isSlow;
+    private bool mayExtend;
 
     /// <summary>Who that is; <see cref="ReplicaId.None"/> if there is none.</summary>
     public ReplicaId Id { get; private set; }
@@ -19,7 +20,26 @@ internal sealed class MissedLeader
     /// <param name="term">The last term in which it can have led.</param>
     /// <param name="ticks">How long.</param>
     /// <param name="slow">True if it is said to be slow instead, so that it goes on sending and answering.</param>
-    public void ExpectLateWords(Term term, int ticks, bool slow) => (lastTerm, lateTicksLeft, isSlow) = (term, ticks, slow);
+    public void ExpectLateWords(Term term, int ticks, bool slow)
+    {
+        lastTerm = term;
+        lateTicksLeft = ticks;
+        isSlow = slow;
+        mayExtend = slow;
+    }
+
+    /// <summary>
+    /// Keeps ignoring a slow leader for at least this many ticks after granting a pre-vote. Otherwise the candidate would raise its term
+    /// and leave the leader, only to be refused the vote. This happens once, so that a candidate that cannot win does not prolong it.
+    /// </summary>
+    public void AwaitVoteRequest(int ticks)
+    {
+        if (mayExtend && lateTicksLeft > 0 && lateTicksLeft < ticks)
+        {
+            lateTicksLeft = ticks;
+            mayExtend = false;
+        }
+    }
 
     /// <summary>Whether the message has entries of a leader that is said to be slow.</summary>
     public bool IsSlowAppend(RaftMessage message) => isSlow && message is AppendRequest && IsLateWord(message);

@@ -109,4 +109,41 @@ public sealed class MissedLeaderTests
         subject.Tick(T / 4);
         Assert.Equal(RaftRole.PreCandidate, subject.Node.Role);
     }
+
+    [Fact]
+    public void A_slow_leader_is_not_followed_again_between_a_pre_vote_and_its_vote()
+    {
+        var subject = AboutToFollowSlowLeaderAgain();
+        subject.Answer(new PreVoteRequest(Id(3), Id(1), new Term(2), At(0, 0)));
+        subject.Tick(2);
+        subject.Answer(new HeartbeatRequest(Id(2), Id(1), new Term(1), LogIndex.Zero, 2));
+        var answer = subject.Answer(new VoteRequest(Id(3), Id(1), new Term(2), At(0, 0), LeadershipTransfer: false));
+        Assert.Equal(["1->3 VoteResponse term=2 granted"], answer);
+    }
+
+    [Fact]
+    public void A_replica_that_keeps_asking_for_pre_votes_delays_the_return_to_a_slow_leader_only_once()
+    {
+        var subject = AboutToFollowSlowLeaderAgain();
+        for (var tick = 0; tick < T / 2; tick++)
+        {
+            subject.Answer(new HeartbeatRequest(Id(2), Id(1), new Term(1), LogIndex.Zero, 2));
+            Assert.True(subject.Node.Leader.IsNone);
+            subject.Answer(new PreVoteRequest(Id(3), Id(1), new Term(2), At(0, 0)));
+            subject.Tick();
+        }
+
+        subject.Answer(new HeartbeatRequest(Id(2), Id(1), new Term(1), LogIndex.Zero, 3));
+        Assert.Equal(Id(2), subject.Node.Leader);
+    }
+
+    private static Subject AboutToFollowSlowLeaderAgain()
+    {
+        var subject = new Subject(random: new Longest());
+        subject.Step(new HeartbeatRequest(Id(2), Id(1), new Term(1), LogIndex.Zero, 1));
+        subject.Node.ForgetSlowLeader();
+        subject.Tick(T - 1);
+        subject.Messages();
+        return subject;
+    }
 }
