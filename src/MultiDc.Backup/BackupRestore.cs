@@ -16,6 +16,7 @@ internal sealed record ExistingKeyspace(KeyspaceDescriptor Keyspace, bool HasKey
 internal sealed class BackupRestore(BackupWork work, RestoreOptions options, RestoreCheckpoints checkpoints)
 {
     private static readonly TimeSpan RingPause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan LongestRingLag = TimeSpan.FromSeconds(5);
 
     private readonly IMultiDcClient client = work.Client;
     private readonly TimeSpan timeout = work.Timeout;
@@ -86,6 +87,13 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
         };
         var wanted = await FitAsync(unlimited, cancellationToken).ConfigureAwait(false);
         var created = await client.CreateKeyspaceAsync(wanted, cancellationToken).ConfigureAwait(false);
+        if (created is Rejected { Reason: RejectionReason.PreconditionFailed }
+            && await LearnsOfReplacementAsync(wanted, cancellationToken).ConfigureAwait(false))
+        {
+            wanted = await FitAsync(wanted, cancellationToken).ConfigureAwait(false);
+            created = await client.CreateKeyspaceAsync(wanted, cancellationToken).ConfigureAwait(false);
+        }
+
         if (created is not Applied)
         {
             throw new BackupException(
@@ -380,6 +388,27 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
         keyspace.HasRegisters ? new RegisterScan(work, keyspace).RunAsync(after, upTo, cancellationToken)
         : PatientScan.RunAsync(work, keyspace.Name, after, upTo, cancellationToken)
             .Where(static entry => entry.Lease.IsNone || !HeldLocks.IsPlace(entry.Key.Span));
+
+    // A creation is checked against the current ring, but a datacenter returns its own copy, which can lag.
+    private async Task<bool> LearnsOfReplacementAsync(KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
+    {
+        for (var waited = TimeSpan.Zero; waited <= LongestRingLag; waited += RingPause)
+        {
+            if (await client.GetRingAsync(cancellationToken).ConfigureAwait(false) is not { } ring)
+            {
+                return false;
+            }
+
+            if (!ReferenceEquals(ring.MoveToSuccessors(keyspace), keyspace))
+            {
+                return true;
+            }
+
+            await Task.Delay(RingPause, cancellationToken).ConfigureAwait(false);
+        }
+
+        return false;
+    }
 
     // Another system can have other datacenters. Then the keyspace uses all of them, as a new one does.
     private async Task<KeyspaceDescriptor> FitAsync(KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
