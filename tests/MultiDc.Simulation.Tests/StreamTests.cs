@@ -21,6 +21,11 @@ public sealed class StreamTests(ITestOutputHelper output)
     [Fact]
     public Task An_epoch_rises_at_most_once_in_a_commit() => world.SweepAsync(1798000301362, 1);
 
+    [Theory]
+    [InlineData(81270100652)]
+    [InlineData(81270101104)]
+    public Task An_absent_forwarder_can_wait_for_the_next_event_to_hear_of_its_loss(ulong seed) => world.SweepAsync(seed, 1);
+
     [Fact]
     [Trait("Tier", "long")]
     public async Task Five_thousand_fresh_seeds_find_no_violation_and_reach_every_kind_of_event()

@@ -152,7 +152,8 @@ internal sealed class SubscriptionLedger(StreamWorld world, StreamLedger stream,
         foreach (var cause in stream.History)
         {
             var count = effects[cause].Count();
-            if (count > 1 || (count == 0 && !parked.Contains(cause.Position) && !reportedAsLost.Contains(cause.Position)))
+            var isExcused = parked.Contains(cause.Position) || reportedAsLost.Contains(cause.Position) || AwaitsLossReport(cause.Position);
+            if (count > 1 || (count == 0 && !isExcused))
             {
                 world.Report("ExactlyOnce", $"{cause} has {count} effects in {ForwardsTo}");
             }
@@ -160,6 +161,10 @@ internal sealed class SubscriptionLedger(StreamWorld world, StreamLedger stream,
     }
 
     public override string ToString() => $"subscription {subscriber.Id.ToString()[..8]} of {subscriber.Consumer}";
+
+    // The stored cursor is before the deleted event, so the stream reports the loss with its next event.
+    private bool AwaitsLossReport(Position position) =>
+        Stored is { IsAbsent: true } && Stored.Cursor < position && position <= stream.Deleted;
 
     private IEnumerable<SentEvent> NeededIn(long epoch)
     {
