@@ -25,6 +25,7 @@ public sealed class BackupTests(ITestOutputHelper output)
     [InlineData(84311231000522)] // an old chain from a clock that was ahead needed a retired key, and hid all later chains
     [InlineData(84311231001587)] // a dropped keyspace's damaged point from the future blocked the restore of all others
     [InlineData(1000773)] // retention deleted the latest point, which was in the shorter branch of two overlapping writers
+    [InlineData(81270100828)] // a damaged point with the second of the given keys was passed over, as if that key were retired
     public Task Seeds_that_have_failed_find_no_violation(ulong seed) => world.SweepAsync(seed, 1);
 
     [Fact]

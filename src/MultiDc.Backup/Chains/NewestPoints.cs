@@ -105,7 +105,7 @@ internal static class NewestPoints
         // A damaged point that was stored later may be the newest. One with a retired key is old, even if it was copied last.
         foreach (var rival in unreadable.Where(one => one.Segment.StoredAt > chosen.Segment.StoredAt))
         {
-            if (!await bucket.HasOtherKeyAsync(rival.Chain.Name.Log + rival.Segment, cancellationToken).ConfigureAwait(false))
+            if (!await bucket.LacksKeyOfAsync(rival.Chain.Name.Log + rival.Segment, cancellationToken).ConfigureAwait(false))
             {
                 return entry with { Chosen = rival };
             }

@@ -125,6 +125,10 @@ internal sealed class Bucket(BackupAddress address, Func<IBackupStore> open, Obj
     public async Task<bool> HasOtherKeyAsync(string name, CancellationToken cancellationToken) =>
         await GetAsync(name, cancellationToken).ConfigureAwait(false) is { } stored && codec.HasOtherKey(stored);
 
+    /// <summary>True if an object needs a key that was not given. False if it is missing, readable or damaged.</summary>
+    public async Task<bool> LacksKeyOfAsync(string name, CancellationToken cancellationToken) =>
+        await GetAsync(name, cancellationToken).ConfigureAwait(false) is { } stored && codec.LacksKeyOf(name, stored);
+
     public async Task<List<StoreItem>> ListAsync(string folder, CancellationToken cancellationToken)
     {
         var (items, next) = (new List<StoreItem>(), (string?)null);

@@ -44,6 +44,19 @@ internal sealed class ObjectCodec(IReadOnlyList<byte[]> keys)
         return stored.Length >= SaltAt && stored.AsSpan().StartsWith(Format) && !stored.AsSpan(IdAt..SaltAt).SequenceEqual(current);
     }
 
+    /// <summary>True if an object needs a key that was not given. False if it is readable, unrecognizable or damaged.</summary>
+    public bool LacksKeyOf(string name, byte[] stored)
+    {
+        if (stored.Length < SaltAt || !stored.AsSpan().StartsWith(Format))
+        {
+            return false;
+        }
+
+        // Damage can also change the id of the key.
+        byte[][] ids = keys.Count == 0 ? [new byte[SaltAt - IdAt]] : [.. KeyIds.Select(Convert.FromHexString)];
+        return !ids.Any(id => stored.AsSpan(IdAt..SaltAt).SequenceEqual(id) || OpensWithId(name, stored, id));
+    }
+
     /// <exception cref="BackupException">The object would be too large to read back.</exception>
     public byte[] Seal(string name, ReadOnlySpan<byte> content)
     {
@@ -106,6 +119,19 @@ internal sealed class ObjectCodec(IReadOnlyList<byte[]> keys)
 
     private static AesGcm CipherOf(byte[] key, byte[] stored) =>
         new(HKDF.DeriveKey(HashAlgorithmName.SHA256, key, KeyBytes, stored[SaltAt..HeaderBytes], [.. "multidc object"u8]), TagBytes);
+
+    private bool OpensWithId(string name, byte[] stored, byte[] id)
+    {
+        try
+        {
+            Open(name, [.. Format, .. id, .. stored.AsSpan(SaltAt)]);
+            return true;
+        }
+        catch (BackupDamagedException)
+        {
+            return false;
+        }
+    }
 
     private byte[] Decrypt(string name, byte[] stored)
     {
