@@ -392,7 +392,8 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
     // A creation is checked against the current ring, but a datacenter returns its own copy, which can lag.
     private async Task<bool> LearnsOfReplacementAsync(KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
     {
-        for (var waited = TimeSpan.Zero; waited <= LongestRingLag; waited += RingPause)
+        var startedAt = work.Time.GetTimestamp();
+        while (work.Time.GetElapsedTime(startedAt) < LongestRingLag)
         {
             if (await client.GetRingAsync(cancellationToken).ConfigureAwait(false) is not { } ring)
             {
@@ -404,7 +405,7 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
                 return true;
             }
 
-            await Task.Delay(RingPause, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(RingPause, work.Time, cancellationToken).ConfigureAwait(false);
         }
 
         return false;
