@@ -13,7 +13,7 @@ Runs "helm upgrade" with the chart in this folder, keeping the values that you h
 datacenter at a time, and continues only while "helm test" finds the system safe. You can interrupt it and run it again.
 
   --context    a Kubernetes cluster. Repeat it to upgrade several clusters in that order. Default: the current one
-  the rest     goes to Helm, such as --set image.tag=0.6.0 or --values shop.yaml
+  the rest     goes to Helm, such as --set image.tag=0.7.0 or --values shop.yaml
 
 exit codes: 0 done; 1 Helm or kubectl failed; 64 wrong usage; 69 a program is missing; 75 the system did not become safe in time.
 END

@@ -9,6 +9,6 @@ configMapGenerator:
 images:
   - name: multidc
     newName: YOUR-IMAGE
-    newTag: "0.6.0"
+    newTag: "0.7.0"
   - name: redis
     newTag: "7.2"

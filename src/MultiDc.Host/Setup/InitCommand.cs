@@ -180,7 +180,7 @@ internal sealed class InitCommand(Surroundings surroundings)
         var colon = image.LastIndexOf(':');
         if (colon <= Math.Max(0, image.LastIndexOf('/')) || colon == image.Length - 1)
         {
-            throw Wrong("--helm takes an image with its tag, such as example/multidc:0.6.0");
+            throw Wrong("--helm takes an image with its tag, such as example/multidc:0.7.0");
         }
 
         if (given.Length > 0 && given.Length != plan.Datacenters.Count)
