@@ -161,8 +161,6 @@
     href: reference/performance.md
   - name: Drills
     href: reference/drills.md
-  - name: Releases 0.1.0 to 0.3.0
-    href: reference/older-releases.md
   - name: Changelog
     href: ../CHANGELOG.md
 - name: Internals and contributing

@@ -148,7 +148,7 @@ internal sealed record StatusVerdict(IReadOnlyList<string> Reasons, IReadOnlyLis
         if (shards[ShardId.Ring].Where(Leads).Select(static one => one.Replica).ToArray() is [_, _, ..] rivals)
         {
             yield return $"the ring has {rivals.Length} leaders: {Name(rivals)}. If that lasts, their silos have founded different "
-                + "systems, and do not have the same data: see \"A second system\" in docs/grow.md";
+                + "systems, and do not have the same data: see \"A second system\" in docs/operate/grow.md";
         }
 
         foreach (var same in shards.Where(static shard => shard.Count(Leads) != 1).GroupBy(static shard => shard.Any(Leads)))

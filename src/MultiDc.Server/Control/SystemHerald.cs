@@ -77,7 +77,8 @@ internal sealed partial class SystemHerald(
 
     [LoggerMessage(
         1351, LogLevel.Critical,
-        "Datacenter {Datacenter} has founded a second system, which shares no data with this one. See \"A second system\" in docs/grow.md")]
+        "Datacenter {Datacenter} has founded a second system, which shares no data with this one. "
+        + "See \"A second system\" in docs/operate/grow.md")]
     private static partial void LogSecondSystem(ILogger logger, DatacenterId datacenter);
 
     [LoggerMessage(1352, LogLevel.Debug, "Cannot tell datacenter {Datacenter} of this system: {Reason}")]

@@ -74,6 +74,6 @@ internal sealed partial class SystemHeraldGrain(
     [LoggerMessage(
         1350, LogLevel.Critical,
         "This datacenter has founded a second system: the first one runs in {Others}, and they share no data. "
-        + "See \"A second system\" in docs/grow.md")]
+        + "See \"A second system\" in docs/operate/grow.md")]
     private static partial void LogSecondSystem(ILogger logger, string others);
 }

@@ -106,7 +106,7 @@ internal sealed partial class SiloValidator(
         + "characters are part of the key, so they must be the same on all silos")]
     private static partial void LogPaddedKey(ILogger logger);
 
-    [LoggerMessage(1130, LogLevel.Warning, "This silo is open: {Reason}. See docs/security.md")]
+    [LoggerMessage(1130, LogLevel.Warning, "This silo is open: {Reason}. See docs/operate/security.md")]
     private static partial void LogOpen(ILogger logger, string reason);
 
     [LoggerMessage(

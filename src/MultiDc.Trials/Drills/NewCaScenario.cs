@@ -3,8 +3,8 @@ using MultiDc.CommandLine.Certificates;
 namespace MultiDc.Trials.Drills;
 
 /// <summary>
-/// All silos and clients get new certificates, and then a new CA, in the steps of <c>docs/security.md</c>. After each step new clients
-/// connect. At the end a silo is restarted, so that silos connect to each other too. Open connections keep the old certificates.
+/// All silos and clients get new certificates, and then a new CA, in the steps of <c>docs/operate/security.md</c>. After each step new
+/// clients connect. At the end a silo is restarted, so that silos connect to each other too. Open connections keep the old certificates.
 /// </summary>
 internal sealed class NewCaScenario(DrillStage stage)
 {

@@ -5,7 +5,9 @@ using MultiDc.TestingHost;
 
 namespace MultiDc.ConsulClients.Tests.Patroni;
 
-/// <summary>Patroni as docs/consul.md sets it up, with pg1 in dc1 and pg2 in dc2. infra/consul/patroni.sh is the long form.</summary>
+/// <summary>
+/// Patroni as docs/develop/consul.md sets it up, with pg1 in dc1 and pg2 in dc2. infra/consul/patroni.sh is the long form.
+/// </summary>
 public sealed class PatroniTests(ITestOutputHelper output)
 {
     private const string Leads = "the leader with the lock";

@@ -5,8 +5,8 @@ using MultiDc.ConsulClients.Tests.Page;
 namespace MultiDc.ConsulClients.Tests.Support;
 
 /// <summary>
-/// The one <c>multidc run --consul</c> that the tests share, started as docs/consul.md says. Each test has keys and services of its own.
-/// The silo ends with the process of the tests, because its shell then sees the end of its input.
+/// The one <c>multidc run --consul</c> that the tests share, started as docs/develop/consul.md says. Each test has keys and
+/// services of its own. The silo ends with the process of the tests, because its shell then sees the end of its input.
 /// </summary>
 internal sealed partial record SharedSilo(Shell Shell, int ApiPort, int GatewayPort)
 {

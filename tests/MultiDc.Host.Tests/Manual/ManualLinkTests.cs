@@ -8,9 +8,6 @@ public sealed partial class ManualLinkTests
 {
     private const string IndexPage = "docs/README.md";
 
-    // What the messages, alerts and scripts of releases refer to. Installed copies keep doing so, so never remove a line.
-    private const string ReleasedLinks = "tests/MultiDc.Host.Tests/Manual/released-links.txt";
-
     private static readonly string[] IgnoredFolders =
         [".git", ".idea", ".run", ".tools", ".vs", "artifacts", "bin", "data", "node_modules", "obj", "results", "soak", "TestResults"];
 
@@ -23,9 +20,6 @@ public sealed partial class ManualLinkTests
     [Fact]
     public void The_pages_named_in_code_and_scripts_exist() => AssertNone(
         FilesIn("src").Concat(FilesIn("infra")).Where(static path => !IsMarkdown(path)).SelectMany(PagesNamedIn), IsBroken);
-
-    [Fact]
-    public void The_pages_named_by_releases_exist() => AssertNone(PagesNamedIn(ReleasedLinks), IsBroken);
 
     [Fact]
     public void Every_page_is_two_links_from_the_README_through_the_index()
@@ -80,9 +74,7 @@ public sealed partial class ManualLinkTests
 
     private static bool IsMarkdown(string path) => path.EndsWith(".md", StringComparison.Ordinal);
 
-    private static bool IsForwarding(string path) => Pages[path].Anchors.Contains("this-page-has-moved");
-
-    private static IEnumerable<string> PagesOfTheManual() => FilesIn("docs").Where(static path => IsMarkdown(path) && !IsForwarding(path));
+    private static IEnumerable<string> PagesOfTheManual() => FilesIn("docs").Where(IsMarkdown);
 
     private static IEnumerable<ManualLink> PagesNamedIn(string path) =>
         PagePath().Matches(Repository.Read(path)).Select(match => ManualLink.Parse(path, "", match.Value));

@@ -8,7 +8,7 @@ namespace MultiDc.Trials.Drills.Journey;
 
 /// <summary>
 /// The journey: one silo, three silos, three datacenters, five, and three again. The code has the same order. Every step is a command of
-/// <c>docs/grow.md</c>. Clients in <c>east</c> know only <c>east</c>, and never learn more.
+/// <c>docs/operate/grow.md</c>. Clients in <c>east</c> know only <c>east</c>, and never learn more.
 /// </summary>
 internal sealed class JourneyRun(JourneyOptions options, string folder, Action<string> say, TimeProvider time, CancellationToken stop)
     : IDisposable
