@@ -48,13 +48,13 @@ usage: compare.sh [OPTION...]      measures MultiDc, etcd and others by turns; p
   --networks "loopback wan"        loopback: no delay; wan: 10, 25 and 40 ms through infra/local's WAN (as root), with clients in dc1;
                                    everywhere: that WAN, with a load generator in each datacenter; default: all three
   --workloads "put get ycsb-b"     as "multidc bench --help" lists them; also "activate": gets that activate their grain
-                                   ("transfer" is for multidc, its releases since 0.3.0, their variants, etcd and postgres)
+                                   ("transfer" is for multidc, its previous release, their variants, etcd and postgres)
   --clients "1 64 256"             logical clients of each load generator
   --systems "multidc etcd"         also: grain (Orleans grains with their state in one PostgreSQL), postgres (two synchronous standbys),
                                    dotnext (the Raft of DotNext.Net.Cluster), kahuna, ping (a no-op call of MultiDc's silos, the ceiling),
                                    grain-redis and grain-multidc (the grains of "grain" with their state in Redis, or in MultiDc),
                                    grain-waitaof (the same in Redis with two replicas, where each write waits for WAITAOF),
-                                   multidc-0.2.0 to multidc-0.5.0 (those releases, each under its own "multidc bench"), and variants,
+                                   multidc-0.6.0 (the previous release, under its own "multidc bench"), and variants,
                                    each a keyspace: multidc[-RELEASE][+SHARDS][+together|+spread][+follower-commits][+large]
   --skip PATTERN                   leave out the turns whose WORKLOAD,CLIENTS,SYSTEM matches, such as '*,1,*+*'; repeatable
   --rounds N                       turns of each system; figures are medians; default: 5

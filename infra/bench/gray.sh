@@ -21,7 +21,7 @@ usage() {
 usage: gray.sh [OPTION...]     as root: starts MultiDc and etcd, runs "multidc drill gray" on both, and stops them
 
   --without-etcd               measure only MultiDc
-  --silo-program FILE          the silos run this multidc, such as that of an earlier release
+  --silo-program FILE          the silos run this multidc, such as that of the previous release
   --set, --silos, --store, --round-trip
                                as for "local.sh up"; default: one silo in each datacenter, and round trips of 30, 40 and 70 ms
   --no-build                   use what is built

@@ -3,20 +3,17 @@
 
 has_keyspace() { is_multidc "$1" || [ "$1" = grain-multidc ]; }
 
-# Releases before 0.4.0 do not gather their leaders.
-has_leader_policies() { ! is_one_of "${1%%+*}" multidc-0.2.0 multidc-0.3.0; }
-
 # Prints auto, spread or together.
 leaders_of() {
     case $1 in
         *+together*) echo together ;;
         *+spread*) echo spread ;;
-        *) if has_leader_policies "$1"; then echo "$leaders"; else echo "${leaders/auto/spread}"; fi ;;
+        *) echo "$leaders" ;;
     esac
 }
 
 keep_leaders_spread() {
-    if has_keyspace "$1" && has_leader_policies "$1" && [ "$(leaders_of "$1")" = spread ]; then
+    if has_keyspace "$1" && [ "$(leaders_of "$1")" = spread ]; then
         alter_keyspace "$1" --leaders spread
     fi
 }

@@ -1,8 +1,8 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # it shares variables with compare.sh
-# The system multidc, its earlier releases, and their variants, such as multidc+64+together: further keyspaces in the same silos.
+# The system multidc, its previous release, and their variants, such as multidc+64+together: further keyspaces in the same silos.
 
-readonly releases=(multidc-0.2.0 multidc-0.3.0 multidc-0.4.0 multidc-0.5.0)
-declare -A release_programs=() release_ports=([multidc-0.2.0]=101 [multidc-0.3.0]=201 [multidc-0.4.0]=401 [multidc-0.5.0]=301)
+readonly releases=(multidc-0.6.0)
+declare -A release_programs=() release_ports=([multidc-0.6.0]=101)
 
 is_release() { is_one_of "${1%%+*}" "${releases[@]}"; }
 is_multidc() { [ "${1%%+*}" = multidc ] || is_release "$1"; }

@@ -19,7 +19,7 @@ takes_turn() {
         ping,*) [[ $2 = "${workloads[0]}" && $2 != activate ]] ;;
         *,activate) [[ $1 = grain* ]] ;;
         *,ycsb-e) [[ ! $1 =~ ^(grain|dotnext|kahuna) ]] ;;
-        *,transfer) is_one_of "${1%%+*}" multidc multidc-0.{3,5}.0 etcd postgres ;;
+        *,transfer) is_multidc "$1" || is_one_of "$1" etcd postgres ;;
     esac
 }
 

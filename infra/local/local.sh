@@ -47,7 +47,7 @@ usage: local.sh [-q] VERB [ARGUMENT...]            -q: no output but errors and 
                                 directions to and from dc1 take 6 ms, and each flush in dc2 takes 150 ms longer
      --shop                     the sample web app too, in dc1 and dc2
      --set SECTION:KEY=VALUE    a setting of every silo, as "multidc run --set" takes it
-     --program DC=FILE          the silos of DC run this multidc, such as that of an earlier release
+     --program DC=FILE          the silos of DC run this multidc, such as that of the previous release
      --loopback                 plain processes on 127.0.0.1, no WAN; chosen by itself where namespaces are not permitted
      --wan-only                 namespaces and WAN, nothing in them
      --no-build                 use what is built
