@@ -34,7 +34,7 @@ public sealed partial class OrleansBoundaryTests
 
     [Fact]
     public void Only_two_classes_configure_the_connection_pipeline() => Assert.Equal(
-        ["MultiDc.Routing/Links/ClientConnections.cs", "MultiDc.Server/Hosting/SiloConnections.cs"],
+        ["MultiDc.Client/Routing/Links/ClientConnections.cs", "MultiDc.Server/Hosting/SiloConnections.cs"],
         SourceLines().Where(static line => Pipeline().IsMatch(line.Text)).Select(static line => line.File).Distinct().Order());
 
     [Theory]
