@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Configuration;
-using MultiDc.AspNetCore.Shared;
 using MultiDc.Client;
 using MultiDc.Client.Hosting;
+using MultiDc.Client.Integrations;
 
 namespace MultiDc.AspNetCore;
 

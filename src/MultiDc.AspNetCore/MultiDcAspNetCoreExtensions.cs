@@ -11,10 +11,10 @@ using Microsoft.Extensions.Options;
 using MultiDc.AspNetCore.Caching;
 using MultiDc.AspNetCore.Configuration;
 using MultiDc.AspNetCore.DataProtection;
-using MultiDc.AspNetCore.Shared;
 using MultiDc.AspNetCore.Singletons;
 using MultiDc.Client;
 using MultiDc.Client.Hosting;
+using MultiDc.Client.Integrations;
 
 namespace MultiDc.AspNetCore;
 

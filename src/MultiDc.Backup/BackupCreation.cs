@@ -207,7 +207,7 @@ internal sealed class BackupCreation(BackupWork work, string clusterId, RingVers
             {
                 throw new BackupException(
                     BackupError.Unavailable,
-                    $"keyspace {Shared.Shown.Quoted(current.Name)}: silos forget changes sooner than they can be copied. Raise "
+                    $"keyspace {MultiDc.Shown.Quoted(current.Name)}: silos forget changes sooner than they can be copied. Raise "
                         + $"WatchHistoryBytesPerReplica and WatchHistoryBytes of the silos: {exception.Message}",
                     exception);
             }
@@ -325,7 +325,7 @@ internal sealed class BackupCreation(BackupWork work, string clusterId, RingVers
         {
             throw new BackupException(
                 BackupError.Unavailable,
-                $"keyspace {Shared.Shown.Quoted(keyspace.Name)} was dropped before the times to live of its keys were read, "
+                $"keyspace {MultiDc.Shown.Quoted(keyspace.Name)} was dropped before the times to live of its keys were read, "
                     + "or it was split. Run the command again");
         }
 

@@ -1,6 +1,6 @@
 using Medallion.Threading;
-using MultiDc.AspNetCore.Shared;
 using MultiDc.Client;
+using MultiDc.Client.Integrations;
 using MultiDc.Client.Locks;
 
 namespace MultiDc.Medallion;

@@ -1,5 +1,5 @@
 using Medallion.Threading;
-using MultiDc.AspNetCore.Shared;
+using MultiDc.Client.Integrations;
 using MultiDc.Client.Locks;
 
 namespace MultiDc.Medallion;

@@ -2,8 +2,8 @@ using Medallion.Threading;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
-using MultiDc.AspNetCore.Shared;
 using MultiDc.Client.Hosting;
+using MultiDc.Client.Integrations;
 using MultiDc.Client.Locks;
 
 namespace MultiDc.Medallion;

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Configuration;
-using MultiDc.AspNetCore.Shared;
 using MultiDc.Client;
+using MultiDc.Client.Integrations;
 
 namespace MultiDc.Medallion;
 

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Configuration;
 using MultiDc.OrleansProviders.Applications;
 using MultiDc.OrleansProviders.Hosting;
 using MultiDc.OrleansProviders.Shared;
+using MultiDc.Routing.Settings;
 
 namespace MultiDc.OrleansApplications;
 
@@ -82,7 +83,7 @@ internal sealed record ApplicationSettings(ApplicationLayout Layout, MultiDcAppl
         var options = new MultiDcApplicationOptions();
         try
         {
-            DoubtfulSetting.Prepare(section, options).Bind(options);
+            DoubtfulSetting.Prepare(section, options, ignoresEmptyModes: true).Bind(options);
         }
         catch (InvalidOperationException exception)
         {

@@ -1,8 +1,8 @@
 using System.Buffers;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Logging;
-using MultiDc.AspNetCore.Shared;
 using MultiDc.Client;
+using MultiDc.Client.Integrations;
 
 namespace MultiDc.AspNetCore.Caching;
 

@@ -1,8 +1,9 @@
 using System.Diagnostics;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
-using MultiDc.AspNetCore.Shared;
 using MultiDc.Client;
+using MultiDc.Client.Following;
+using MultiDc.Client.Integrations;
 
 namespace MultiDc.AspNetCore.Configuration;
 

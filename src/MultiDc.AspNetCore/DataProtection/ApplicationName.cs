@@ -1,7 +1,7 @@
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
-using MultiDc.AspNetCore.Shared;
+using MultiDc.Client.Integrations;
 
 namespace MultiDc.AspNetCore.DataProtection;
 

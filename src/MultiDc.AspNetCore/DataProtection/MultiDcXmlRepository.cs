@@ -4,8 +4,8 @@ using System.Xml;
 using System.Xml.Linq;
 using Microsoft.AspNetCore.DataProtection.Repositories;
 using Microsoft.Extensions.Logging;
-using MultiDc.AspNetCore.Shared;
 using MultiDc.Client;
+using MultiDc.Client.Integrations;
 using MultiDc.Grains;
 
 namespace MultiDc.AspNetCore.DataProtection;

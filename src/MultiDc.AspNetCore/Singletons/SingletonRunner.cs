@@ -2,9 +2,10 @@ using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using MultiDc.AspNetCore.Shared;
 using MultiDc.Client;
+using MultiDc.Client.Following;
 using MultiDc.Client.Hosting;
+using MultiDc.Client.Integrations;
 using MultiDc.Client.Locks;
 
 namespace MultiDc.AspNetCore.Singletons;

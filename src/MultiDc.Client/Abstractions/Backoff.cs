@@ -1,15 +1,6 @@
 // The integration packages cannot see this assembly's internals, so each compiles its own copy.
-#if MULTIDC_ASPNETCORE
-namespace MultiDc.AspNetCore;
-#elif MULTIDC_BACKUP
-namespace MultiDc.Backup;
-#elif MULTIDC_CONSUL
-namespace MultiDc.Consul;
-#elif MULTIDC_PROVIDERS
-namespace MultiDc.OrleansProviders;
-#else
+
 namespace MultiDc;
-#endif
 
 /// <summary>Pauses that double up to a limit. A struct, because each request has one. So do not keep it in a readonly field.</summary>
 internal struct Backoff(TimeSpan first, TimeSpan longest)

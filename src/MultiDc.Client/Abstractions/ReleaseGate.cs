@@ -1,13 +1,8 @@
 using MultiDc.Ring;
 
 // These two packages see no internals of others, so they compile this file themselves.
-#if MULTIDC_BACKUP
-namespace MultiDc.Backup;
-#elif MULTIDC_CONSUL
-namespace MultiDc.Consul;
-#else
+
 namespace MultiDc;
-#endif
 
 /// <summary>The table of features that silos of earlier releases lack.</summary>
 /// <param name="FirstProtocol">The first <see cref="RingMember.Protocol"/> that has the feature.</param>

@@ -5,7 +5,6 @@ using System.Text.RegularExpressions;
 using Microsoft.Extensions.Options;
 using MultiDc.Routing;
 using MultiDc.Routing.Settings;
-using MultiDc.Routing.Shared;
 
 namespace MultiDc.Client.Hosting;
 

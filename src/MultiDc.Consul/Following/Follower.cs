@@ -1,3 +1,5 @@
+using MultiDc.Client.Following;
+
 namespace MultiDc.Consul.Following;
 
 /// <summary>A copy in memory of some keys.</summary>

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using Microsoft.Extensions.Configuration;
-using MultiDc.Routing.Shared;
+using MultiDc.Routing.Settings;
 
 namespace MultiDc.CommandLine;
 

@@ -74,7 +74,7 @@ internal static class ServicesCommand
         catch (MultiDcUnavailableException exception)
         {
             throw new CommandException(
-                Outcomes.ExitCodeOf(exception.Reason),
+                CommandOutcomes.ExitCodeOf(exception.Reason),
                 exception.Reason == RejectionReason.UnknownKeyspace
                     ? $"there is no keyspace {Shown.Quoted(keyspace)}, so there are no services. {HowToRegister}"
                     : Outcomes.Describe(new Rejected(exception.Reason, exception.Message)),

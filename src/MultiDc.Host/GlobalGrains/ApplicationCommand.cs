@@ -48,11 +48,11 @@ internal static class ApplicationCommand
                 }
                 catch (MultiDcRejectedException refusal)
                 {
-                    throw new CommandException(Outcomes.ExitCodeOf(refusal.Reason), Safe(refusal.Message), refusal);
+                    throw new CommandException(CommandOutcomes.ExitCodeOf(refusal.Reason), Safe(refusal.Message), refusal);
                 }
                 catch (MultiDcUnavailableException refusal)
                 {
-                    throw new CommandException(Outcomes.ExitCodeOf(refusal.Reason), Safe(refusal.Message), refusal);
+                    throw new CommandException(CommandOutcomes.ExitCodeOf(refusal.Reason), Safe(refusal.Message), refusal);
                 }
                 catch (OrleansException unreadable)
                 {

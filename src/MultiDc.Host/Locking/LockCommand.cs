@@ -121,7 +121,7 @@ internal static class LockCommand
         catch (MultiDcUnavailableException exception)
         {
             throw new CommandException(
-                Outcomes.ExitCodeOf(exception.Reason), Outcomes.Describe(exception.Reason, exception.Message), exception);
+                CommandOutcomes.ExitCodeOf(exception.Reason), Outcomes.Describe(exception.Reason, exception.Message), exception);
         }
         catch (ArgumentException exception)
         {

@@ -58,7 +58,7 @@ internal sealed class ApplicationCreation(ClientWork work, ApplicationLayout lay
     }
 
     private static CommandException Fail(WriteResult result) =>
-        new(Outcomes.ExitCodeOf(result), $"{Outcomes.Describe(result).TrimEnd('.')}. You can safely repeat this command");
+        new(CommandOutcomes.ExitCodeOf(result), $"{Outcomes.Describe(result).TrimEnd('.')}. You can safely repeat this command");
 
     private async Task<RingSnapshot> ReadRingAsync(CancellationToken cancellationToken)
     {

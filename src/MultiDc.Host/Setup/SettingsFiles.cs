@@ -2,7 +2,7 @@ using System.Net;
 using System.Text.Json.Nodes;
 using MultiDc.OrleansProviders.Applications;
 using MultiDc.Routing;
-using MultiDc.Routing.Shared;
+using MultiDc.Routing.Settings;
 
 namespace MultiDc.Host.Setup;
 

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
+using MultiDc.Client.Clocks;
 using MultiDc.OrleansProviders;
 using MultiDc.OrleansProviders.Clustering;
 using MultiDc.OrleansProviders.Hosting;
@@ -43,7 +44,8 @@ public static class MultiDcClusteringExtensions
         builder.ConfigureServices(services =>
         {
             AddStore(services, configureOptions).AddSingleton<IMembershipTable, MultiDcMembershipTable>();
-            OrleansClocks.AddTo(services);
+            OrleansClocks.AddTo<ISiloLifecycle, DevelopmentClusterMembershipOptions>(
+                services, static development => development.PrimarySiloEndpoint is not null);
         });
 
     /// <summary>Finds the cluster's gateways in its membership table in MultiDc.</summary>

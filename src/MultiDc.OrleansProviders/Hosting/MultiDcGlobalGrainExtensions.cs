@@ -136,7 +136,7 @@ public static class MultiDcGlobalGrainExtensions
             return false;
         }
 
-        OrleansCheck.Run(services);
+        OrleansPackages.Check.Run(services);
         var runtime = services.Last(static service => service.ServiceType == typeof(IGrainReferenceRuntime)).ImplementationType
             ?? throw new InvalidOperationException("Call UseMultiDcGlobalGrains() before whatever replaces IGrainReferenceRuntime.");
         services.RemoveAll<IGrainReferenceRuntime>().AddSingleton<GlobalTypes>()

@@ -33,7 +33,7 @@ public static class MultiDcStartupExtensions
     /// </example>
     public static ISiloBuilder WaitForMultiDc(this ISiloBuilder builder) => builder.ConfigureServices(static services =>
     {
-        OrleansCheck.Run(services);
+        OrleansPackages.Check.Run(services);
         var isAfterHosting = services.HostsMultiDc();
         services.TryAddMultiDcClient().TryAddSingleton<DeferringLifecycle>();
         services.AddSingleton<SiloLifecycleSubject>(static provider => provider.GetRequiredService<DeferringLifecycle>());

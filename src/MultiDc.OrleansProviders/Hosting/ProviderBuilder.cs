@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using MultiDc.OrleansProviders.Hosting;
 using MultiDc.OrleansProviders.Shared;
+using MultiDc.Routing.Settings;
 using Orleans.Providers;
 using Orleans.Storage;
 
@@ -41,7 +42,7 @@ internal abstract partial class ProviderBuilder
         }
     }).PostConfigure<ILogger<ProviderBuilder>>((options, logger) =>
     {
-        foreach (var setting in DoubtfulSetting.FindAll(section, options))
+        foreach (var setting in DoubtfulSetting.FindAll(section, options, ignoresEmptyModes: true))
         {
             LogDoubtful(logger, setting.Warning);
         }
@@ -49,7 +50,7 @@ internal abstract partial class ProviderBuilder
 
     private static void Bind(IConfigurationSection section, object options)
     {
-        var copy = DoubtfulSetting.Prepare(section, options);
+        var copy = DoubtfulSetting.Prepare(section, options, ignoresEmptyModes: true);
         if (SizeSettings.Expand(copy, options.GetType()) is [var problem, ..])
         {
             throw new OrleansConfigurationException(problem);

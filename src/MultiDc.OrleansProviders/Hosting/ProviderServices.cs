@@ -20,7 +20,7 @@ internal static class ProviderServices
         where TOptions : MultiDcProviderOptions, new()
     {
         ArgumentNullException.ThrowIfNull(configure);
-        OrleansCheck.Run(services);
+        OrleansPackages.Check.Run(services);
         configure(services.AddOptions<TOptions>(name));
         services.TryAddMultiDcClient();
         services.AddMetrics().TryAddSingleton<ProviderMetrics>();

@@ -1,3 +1,5 @@
+using MultiDc.Client.OrleansInternals;
+
 namespace MultiDc.OrleansProviders.OrleansInternals;
 
 /// <summary>The call filters of a silo that hosts MultiDc. Like Orleans' optional packages, the server is not referenced.</summary>

@@ -1,4 +1,5 @@
 using System.Data.Common;
+using MultiDc.Client.OrleansInternals;
 
 namespace MultiDc.OrleansProviders.OrleansInternals;
 

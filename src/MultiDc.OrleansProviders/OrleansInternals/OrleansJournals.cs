@@ -1,3 +1,5 @@
+using MultiDc.Client.OrleansInternals;
+
 namespace MultiDc.OrleansProviders.OrleansInternals;
 
 /// <summary>Orleans' optional package for event sourcing.</summary>

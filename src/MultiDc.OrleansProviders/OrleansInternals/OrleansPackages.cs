@@ -1,3 +1,5 @@
+using MultiDc.Client.OrleansInternals;
+
 namespace MultiDc.OrleansProviders.OrleansInternals;
 
 /// <summary>The declarations that <see cref="OrleansCheck"/> verifies at startup.</summary>
@@ -8,4 +10,6 @@ internal static class OrleansPackages
         OrleansRuntime.Core, OrleansRuntime.Package, PlacementFailures.Package, OrleansTransactions.Package, OrleansJournals.Package,
         OrleansStreaming.Package, OrleansStreaming.Channels, OrleansAdoNet.Package, OrleansReminders.Package, HostedAccess.Package,
     ];
+
+    public static readonly OrleansCheck Check = new(All);
 }

@@ -1,3 +1,5 @@
+using MultiDc.Client.OrleansInternals;
+
 namespace MultiDc.OrleansProviders.OrleansInternals;
 
 /// <summary>The internals of Orleans' reminder service.</summary>

@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
+using MultiDc.Client.OrleansInternals;
 using Orleans.Versions.Compatibility;
 
 namespace MultiDc.OrleansProviders.OrleansInternals;

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
+using MultiDc.Client.OrleansInternals;
 using Orleans.Providers;
 
 namespace MultiDc.OrleansProviders.OrleansInternals;

@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Reflection;
+using MultiDc.Client.OrleansInternals;
 using Orleans.Serialization.Invocation;
 
 namespace MultiDc.OrleansProviders.OrleansInternals;

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using MultiDc.Client.OrleansInternals;
 
 namespace MultiDc.OrleansProviders.OrleansInternals;
 

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Reflection;
 using Microsoft.Extensions.Options;
 using MultiDc.Access;
+using MultiDc.Client.OrleansInternals;
 using MultiDc.Grains;
 using MultiDc.Server.Hosting;
 using MultiDc.Server.OrleansInternals;

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Reflection;
+using MultiDc.Client.OrleansInternals;
 using MultiDc.Grains;
 using MultiDc.Ring;
 using MultiDc.Routing.Links;

@@ -2,6 +2,7 @@ using System.Globalization;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using MultiDc.Client;
+using MultiDc.Client.Clocks;
 using MultiDc.Client.Hosting;
 using MultiDc.Routing.Links;
 using MultiDc.Routing.Settings;
@@ -80,7 +81,7 @@ public static class MultiDcSiloBuilderExtensions
     /// </example>
     public static ISiloBuilder UseMultiDc(this ISiloBuilder builder, Action<MultiDcOptions> configure)
     {
-        OrleansCheck.Run(builder.Services);
+        OrleansPackages.Check.Run(builder.Services);
         var settings = SiloSettings.Read(builder.Configuration, configure);
         var options = settings.Options;
         var metadata = new Dictionary<string, string>
@@ -105,7 +106,8 @@ public static class MultiDcSiloBuilderExtensions
         builder.AddGrainService<Replicas.Transport.FrameService>();
         builder.AddGrainService<Serving.BundleService>();
         AddNames(builder.Services, settings);
-        OrleansClocks.AddTo(builder.Services);
+        OrleansClocks.AddTo<ISiloLifecycle, DevelopmentClusterMembershipOptions>(
+            builder.Services, static development => development.PrimarySiloEndpoint is not null);
         GrainCalls.AddTo(builder.Services, options);
         MultiDcClientServices.AddToSilo(builder.Services, settings.Client);
         builder.Services

@@ -1,4 +1,5 @@
 using System.Reflection;
+using MultiDc.Client.OrleansInternals;
 using Orleans.Metadata;
 
 namespace MultiDc.Server.OrleansInternals;

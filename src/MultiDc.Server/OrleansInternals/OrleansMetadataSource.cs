@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using MultiDc.Client.OrleansInternals;
 using Orleans.Runtime.MembershipService.SiloMetadata;
 
 namespace MultiDc.Server.OrleansInternals;

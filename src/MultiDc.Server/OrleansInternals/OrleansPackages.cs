@@ -1,3 +1,5 @@
+using MultiDc.Client.OrleansInternals;
+
 namespace MultiDc.Server.OrleansInternals;
 
 /// <summary>The declarations that <see cref="OrleansCheck"/> verifies at startup.</summary>
@@ -8,4 +10,6 @@ internal static class OrleansPackages
         ProviderTypes.Runtime, ProviderTypes.Reminders, ProviderTypes.Streaming, ProviderTypes.Transactions,
         ClientInterfaces.Core, ClientInterfaces.Abstractions, ClientInterfaces.Streaming, OrleansMetadataSource.Package,
     ];
+
+    public static readonly OrleansCheck Check = new(All);
 }

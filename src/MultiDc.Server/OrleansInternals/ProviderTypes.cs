@@ -1,4 +1,5 @@
 using System.Reflection;
+using MultiDc.Client.OrleansInternals;
 using Orleans.Serialization;
 using Orleans.Storage;
 

@@ -61,5 +61,5 @@ internal static class ApplicationHost
         .AddMultiDcGrainStorageAsDefault(storage => storage.Keyspace = keyspace);
 
     private static bool IsOfBenchmark(Type type) =>
-        type.Assembly.GetName().Name is "MultiDc.Comparison" or "MultiDc.Comparison.Servers" or "MultiDc.Trials";
+        type.Assembly.GetName().Name is "MultiDc.Comparison" or "MultiDc.Comparison.Servers" or "multidc";
 }

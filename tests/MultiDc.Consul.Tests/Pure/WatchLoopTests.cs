@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Time.Testing;
+using MultiDc.Client.Following;
 
 namespace MultiDc.Consul.Tests.Pure;
 

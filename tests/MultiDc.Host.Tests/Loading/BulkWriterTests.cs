@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text;
+using MultiDc.Backup.Shared;
 using MultiDc.Client;
 using MultiDc.CommandLine.Loading;
 using MultiDc.Grains;

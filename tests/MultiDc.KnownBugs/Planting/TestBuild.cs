@@ -12,7 +12,7 @@ internal sealed class TestBuild(Repository repository, IReadOnlyList<KnownBugFil
 
     private const string AllFile = "All.proj";
 
-    // In each of these projects, under its own namespace; the others see the first.
+    // In each of these namespaces; the others see the first.
     private static readonly string[] Homes = ["MultiDc.Raft", "MultiDc.Client", "MultiDc.Routing"];
 
     private static string KnownBugClassOf(string home) => $$"""
@@ -130,7 +130,7 @@ internal sealed class TestBuild(Repository repository, IReadOnlyList<KnownBugFil
 
         foreach (var home in Homes)
         {
-            var file = $"src/{home}/KnownBug.cs";
+            var file = home == "MultiDc.Routing" ? "src/MultiDc.Client/Routing/KnownBug.cs" : $"src/{home}/KnownBug.cs";
             wanted.Add(file);
             WriteIfOther(file, KnownBugClassOf(home));
         }

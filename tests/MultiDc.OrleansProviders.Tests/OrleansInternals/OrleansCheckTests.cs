@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Hosting;
+using MultiDc.Client.OrleansInternals;
 using MultiDc.OrleansProviders.OrleansInternals;
 using MultiDc.OrleansProviders.Tests.Moving;
 using MultiDc.OrleansProviders.Tests.SharedState;
@@ -18,7 +19,7 @@ public sealed class OrleansCheckTests
     [Fact]
     public void Every_declared_type_and_member_exists_and_is_checked()
     {
-        var declared = typeof(OrleansCheck).Assembly.GetTypes().SelectMany(static type => type.GetFields())
+        var declared = typeof(OrleansPackages).Assembly.GetTypes().SelectMany(static type => type.GetFields())
             .Where(static one => one.IsStatic && one.FieldType == typeof(NamedPackage)).Select(static one => one.GetValue(null));
         Assert.Empty(declared.Except(OrleansPackages.All));
         Assert.All(OrleansPackages.All, static package => Assert.NotNull(package.Assembly));

@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using MultiDc.Client.OrleansInternals;
 using MultiDc.Server.Hosting;
 using MultiDc.Server.OrleansInternals;
 using MultiDc.Storage;
@@ -17,7 +18,7 @@ public sealed class OrleansCheckTests
     [Fact]
     public void Every_declared_type_and_member_exists_and_is_checked()
     {
-        var declared = typeof(OrleansCheck).Assembly.GetTypes().SelectMany(static type => type.GetFields())
+        var declared = typeof(OrleansPackages).Assembly.GetTypes().SelectMany(static type => type.GetFields())
             .Where(static one => one.IsStatic && one.FieldType == typeof(NamedPackage)).Select(static one => one.GetValue(null));
         Assert.Empty(declared.Except(OrleansPackages.All));
         Assert.Empty(OrleansPackages.All.SelectMany(static package => package.FindMissing()));
@@ -45,8 +46,8 @@ public sealed class OrleansCheckTests
         var log = new TestLog();
         log.AddTo(builder.Logging, "silo");
         DeclareMissingType("Calls are slower.");
-        OrleansCheck.Run(builder.Services);
-        OrleansCheck.Run(builder.Services);
+        OrleansPackages.Check.Run(builder.Services);
+        OrleansPackages.Check.Run(builder.Services);
         builder.UseOrleans(static silo => silo.UseLocalhostClustering(Testing.TestPorts.Next(), gatewayPort: 0));
         using var host = builder.Build();
 

@@ -2,6 +2,7 @@ using System.IO.Pipelines;
 using System.Net;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.DependencyInjection;
+using MultiDc.Client.OrleansInternals;
 using MultiDc.Routing.Links;
 using MultiDc.Routing.OrleansInternals;
 using MultiDc.Server.OrleansInternals;

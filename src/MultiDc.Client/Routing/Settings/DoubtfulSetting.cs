@@ -1,15 +1,8 @@
 using System.Globalization;
 using System.Reflection;
 using Microsoft.Extensions.Configuration;
-#if MULTIDC_PROVIDERS
-using MultiDc.OrleansProviders.Shared;
-
-namespace MultiDc.OrleansProviders.Hosting;
-#else
-using MultiDc.Routing.Shared;
 
 namespace MultiDc.Routing.Settings;
-#endif
 
 /// <summary>
 /// A setting that gets a warning. An empty number, time or switch is ignored, because the binder would turn it into zero, fail, or drop the
@@ -28,22 +21,22 @@ internal sealed class DoubtfulSetting(string path, string? value, object owner, 
     private bool IsIgnored => string.IsNullOrWhiteSpace(value);
 
     /// <summary>Finds the doubtful settings of a section, before or after it is bound to the options.</summary>
-    public static List<DoubtfulSetting> FindAll(IConfiguration section, object options) =>
+    public static List<DoubtfulSetting> FindAll(IConfiguration section, object options, bool ignoresEmptyModes = false) =>
     [
         .. Walk(section, options)
-            .Where(static one => IsEmpty(one.Setting, one.Member.PropertyType)
+            .Where(one => IsEmpty(one.Setting, one.Member.PropertyType, ignoresEmptyModes)
                 || (one.IsDuration && DurationSetting.ReadImpliedDays(one.Setting.Value) is not null))
             .Select(static one => new DoubtfulSetting(one.Setting.Path, one.Setting.Value, one.Owner, one.Member)),
     ];
 
     /// <summary>Returns a copy of the section for the binder, without empty settings and with durations in the form of .NET.</summary>
     /// <exception cref="InvalidOperationException">A duration is invalid. The binder throws the same type.</exception>
-    public static IConfigurationSection Prepare(IConfigurationSection section, object options)
+    public static IConfigurationSection Prepare(IConfigurationSection section, object options, bool ignoresEmptyModes = false)
     {
         var values = ValuesOf(section).ToDictionary(StringComparer.OrdinalIgnoreCase);
         foreach (var one in Walk(section, options))
         {
-            if (IsEmpty(one.Setting, one.Member.PropertyType))
+            if (IsEmpty(one.Setting, one.Member.PropertyType, ignoresEmptyModes))
             {
                 values.Remove(one.Setting.Path);
             }
@@ -83,20 +76,20 @@ internal sealed class DoubtfulSetting(string path, string? value, object owner, 
         return found;
     }
 
-    private static bool IsEmpty(IConfigurationSection setting, Type type)
+    private static bool IsEmpty(IConfigurationSection setting, Type type, bool ignoresEmptyModes)
     {
         if (!type.IsValueType || Nullable.GetUnderlyingType(type) is not null || setting.GetChildren().Any())
         {
             return false;
         }
 
-#if MULTIDC_PROVIDERS
-        // No mode of a provider affects security.
-        return string.IsNullOrWhiteSpace(setting.Value);
-#else
         // The binder refuses "" for a mode. That must stay, or an unset variable could turn Access:Mode off.
-        return type.IsEnum ? setting.Value is null : string.IsNullOrWhiteSpace(setting.Value);
-#endif
+        if (type.IsEnum && !ignoresEmptyModes)
+        {
+            return setting.Value is null;
+        }
+
+        return string.IsNullOrWhiteSpace(setting.Value);
     }
 
     // AsEnumerable would return null for a value that its source hides, as AddConfiguration does, and the binder would assign that null.

@@ -1,10 +1,6 @@
 using System.Reflection;
 
-#if MULTIDC_PROVIDERS
-namespace MultiDc.OrleansProviders.Hosting;
-#else
 namespace MultiDc.Routing.Settings;
-#endif
 
 /// <summary>Maps settings to the properties of options classes.</summary>
 internal static class SettingTypes

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Configuration;
-using MultiDc.Routing.Shared;
 using static MultiDc.Routing.Settings.SettingTypes;
 
 namespace MultiDc.Routing.Settings;

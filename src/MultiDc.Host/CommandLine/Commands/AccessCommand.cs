@@ -95,7 +95,7 @@ internal static class AccessCommand
                 isRead: true).SendAsync(work, cancellationToken).ConfigureAwait(false);
             if (report.Failure is { } failure)
             {
-                throw new CommandException(Outcomes.ExitCodeOf(failure), Outcomes.Describe(failure));
+                throw new CommandException(CommandOutcomes.ExitCodeOf(failure), Outcomes.Describe(failure));
             }
 
             work.Results.Roles(report);
@@ -114,7 +114,7 @@ internal static class AccessCommand
         var reply = await RequestOf(work, ask, static reply => reply.Failure, static failure => new(failure, false))
             .SendAsync(work, cancellationToken).ConfigureAwait(false);
         work.Results.RightsChanged(user, reply);
-        return reply.Failure is { } failure ? Outcomes.ExitCodeOf(failure) : reply.Warning is null ? ExitCode.Done : ExitCode.NeedsMending;
+        return reply.Failure is { } failure ? CommandOutcomes.ExitCodeOf(failure) : reply.Warning is null ? ExitCode.Done : ExitCode.NeedsMending;
     }
 
     private static Argument<string> UserArgument(string more) => new("USER")
@@ -138,7 +138,7 @@ internal static class WhoAmICommand
                 .SendAsync(work, cancellationToken).ConfigureAwait(false);
             if (report is null)
             {
-                throw new CommandException(Outcomes.ExitCodeOf(failure!), Outcomes.Describe(failure!));
+                throw new CommandException(CommandOutcomes.ExitCodeOf(failure!), Outcomes.Describe(failure!));
             }
 
             work.Results.Caller(report);

@@ -26,7 +26,7 @@ internal static class AddCommand
                 var result = await work.ClientIn(own).AddAsync(
                     parsed.GetRequiredValue(keyspace), Encoding.UTF8.GetBytes(name), parsed.GetRequiredValue(number), null, work.Remaining, cancellationToken).ConfigureAwait(false);
                 work.Results.Write(name, result, own?.Token);
-                return Outcomes.ExitCodeOf(result);
+                return CommandOutcomes.ExitCodeOf(result);
             });
     }
 }

@@ -126,6 +126,6 @@ internal static class BalanceCommand
     // What may have happened says more than what has not.
     public static ExitCode ExitCodeOf(IEnumerable<WriteResult?> failures) =>
         failures.OfType<WriteResult>().OrderBy(static failure => failure is Unknown ? 0 : 1).FirstOrDefault() is { } failure
-            ? Outcomes.ExitCodeOf(failure)
+            ? CommandOutcomes.ExitCodeOf(failure)
             : ExitCode.Done;
 }

@@ -75,7 +75,7 @@ internal static class BatchCommand
                     ? new Rejected(RejectionReason.InvalidArgument, problem)
                     : await client.WriteAsync(parsed.GetRequiredValue(keyspace), batch, work.Remaining, cancellationToken).ConfigureAwait(false);
                 work.Results.Batch(batch, result, own?.Token);
-                return Outcomes.ExitCodeOf(batch, result);
+                return CommandOutcomes.ExitCodeOf(batch, result);
             };
         });
     }

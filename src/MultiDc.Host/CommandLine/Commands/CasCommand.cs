@@ -42,7 +42,7 @@ internal static class CasCommand
                 work.Remaining,
                 cancellationToken).ConfigureAwait(false);
             work.Results.Write(name, result, own?.Token);
-            return Outcomes.ExitCodeOf(result);
+            return CommandOutcomes.ExitCodeOf(result);
         });
     }
 }

@@ -60,7 +60,7 @@ internal static class DatacenterCommand
                         datacenter.Value, [.. gateways], parsed.GetValue(clusterId), parsed.GetValue(serviceId)))
                     .SendAsync(work, cancellationToken).ConfigureAwait(false);
                 work.Results.DatacenterAdded(datacenter, reply);
-                return reply.Failure is { } failure ? Outcomes.ExitCodeOf(failure) : ExitCode.Done;
+                return reply.Failure is { } failure ? CommandOutcomes.ExitCodeOf(failure) : ExitCode.Done;
             };
         });
     }
@@ -84,7 +84,7 @@ internal static class DatacenterCommand
                     .Change(OtherThan(datacenter, work), grain => grain.ReplaceDatacenterAsync(datacenter.Value, next.Value))
                     .SendAsync(work, cancellationToken).ConfigureAwait(false);
                 work.Results.DatacenterReplaced(datacenter, next, reply);
-                return reply.Failure is { } failure ? Outcomes.ExitCodeOf(failure) : ExitCode.Done;
+                return reply.Failure is { } failure ? CommandOutcomes.ExitCodeOf(failure) : ExitCode.Done;
             };
         });
     }
@@ -106,7 +106,7 @@ internal static class DatacenterCommand
                     .Change(OtherThan(datacenter, work), grain => grain.RemoveDatacenterAsync(datacenter.Value))
                     .SendAsync(work, cancellationToken).ConfigureAwait(false);
                 work.Results.DatacenterRemoved(datacenter, reply);
-                return reply.Failure is { } failure ? Outcomes.ExitCodeOf(failure) : ExitCode.Done;
+                return reply.Failure is { } failure ? CommandOutcomes.ExitCodeOf(failure) : ExitCode.Done;
             };
         });
     }

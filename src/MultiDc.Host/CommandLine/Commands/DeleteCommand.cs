@@ -70,7 +70,7 @@ internal static class DeleteCommand
                     {
                         // A person cannot confirm a number that is not known.
                         work.Results.Deleted(new(0, null, new(exception.Reason, exception.Message)), own?.Token);
-                        return Outcomes.ExitCodeOf(exception.Reason);
+                        return CommandOutcomes.ExitCodeOf(exception.Reason);
                     }
 
                     if (count > 0)
@@ -100,8 +100,8 @@ internal static class DeleteCommand
                 }
 
                 work.Results.Deleted(deleted, own?.Token);
-                return deleted.Failure is { } failure ? Outcomes.ExitCodeOf(failure.Result)
-                    : deleted.Refusal is { } refused ? Outcomes.ExitCodeOf(refused.Reason)
+                return deleted.Failure is { } failure ? CommandOutcomes.ExitCodeOf(failure.Result)
+                    : deleted.Refusal is { } refused ? CommandOutcomes.ExitCodeOf(refused.Reason)
                     : ExitCode.Done;
             };
         });
@@ -118,6 +118,6 @@ internal static class DeleteCommand
             .DeleteAsync(keyspace, Encoding.UTF8.GetBytes(key), work.Remaining, cancellationToken)
             .ConfigureAwait(false);
         work.Results.Write(key, result, session?.Token);
-        return Outcomes.ExitCodeOf(result);
+        return CommandOutcomes.ExitCodeOf(result);
     }
 }

@@ -87,7 +87,7 @@ internal static class ExportCommand
             catch (MultiDcUnavailableException exception)
             {
                 throw new CommandException(
-                    Outcomes.ExitCodeOf(exception.Reason),
+                    CommandOutcomes.ExitCodeOf(exception.Reason),
                     $"the export is not complete: {Outcomes.Describe(exception.Reason, exception.Message)}",
                     exception);
             }

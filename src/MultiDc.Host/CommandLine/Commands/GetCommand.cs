@@ -40,7 +40,7 @@ internal static class GetCommand
                 ? work.Client.GetAsync(space, bytes, asked, work.Remaining, cancellationToken)
                 : work.Client.GetAsync(space, bytes, work.Remaining, cancellationToken)).ConfigureAwait(false);
             work.Results.Read(name, result, wanted?.OfSession?.Token, parsed.GetValue(raw) ? surroundings.OpenOut() : null);
-            return Outcomes.ExitCodeOf(result);
+            return CommandOutcomes.ExitCodeOf(result);
         });
     }
 }

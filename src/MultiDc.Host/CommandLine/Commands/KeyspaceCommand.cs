@@ -82,7 +82,7 @@ internal static class KeyspaceCommand
                 }
             }
 
-            return Outcomes.ExitCodeOf(result);
+            return CommandOutcomes.ExitCodeOf(result);
         });
     }
 
@@ -220,7 +220,7 @@ internal static class KeyspaceCommand
                     await work.Client.AlterKeyspaceAsync(keyspace, wanted, cancellationToken).ConfigureAwait(false),
                     Outcomes.RepeatAdvice);
                 work.Results.KeyspaceChanged(keyspace, result);
-                var exitCode = Outcomes.ExitCodeOf(result);
+                var exitCode = CommandOutcomes.ExitCodeOf(result);
                 if (exitCode == ExitCode.Done && !wanted.PreferredLeaders.IsDefaultOrEmpty)
                 {
                     await WarnOfSlowSilosAsync(work, wanted.PreferredLeaders[0], surroundings.Error, cancellationToken)
@@ -258,7 +258,7 @@ internal static class KeyspaceCommand
                 : grain.AlterReplicasAsync(keyspace, datacenters, counts))
             .SendAsync(work, cancellationToken).ConfigureAwait(false);
         work.Results.ReplicasAltered(keyspace, reply);
-        return reply.Failure is { } failure ? Outcomes.ExitCodeOf(failure) : ExitCode.Done;
+        return reply.Failure is { } failure ? CommandOutcomes.ExitCodeOf(failure) : ExitCode.Done;
     }
 
     private static Command DropCommand(Surroundings surroundings)
@@ -300,7 +300,7 @@ internal static class KeyspaceCommand
                         + "silos, and restart them one after the other. 'multidc delete --prefix' deletes only its keys");
                 }
 
-                return Outcomes.ExitCodeOf(result);
+                return CommandOutcomes.ExitCodeOf(result);
             };
         });
     }
@@ -351,7 +351,7 @@ internal static class KeyspaceCommand
                 .Change(work.Links!.Local, grain => grain.RestoreKeyspaceAsync(keyspace, parsed.GetValue(drop)))
                 .SendAsync(work, cancellationToken).ConfigureAwait(false);
             work.Results.KeyspaceRestored(keyspace, reply);
-            return reply.Failure is { } failure ? Outcomes.ExitCodeOf(failure) : ExitCode.Done;
+            return reply.Failure is { } failure ? CommandOutcomes.ExitCodeOf(failure) : ExitCode.Done;
         });
     }
 
@@ -383,7 +383,7 @@ internal static class KeyspaceCommand
                 };
                 var reply = await request.SendAsync(work, cancellationToken).ConfigureAwait(false);
                 work.Results.KeyspaceErased(keyspace, reply);
-                return reply.Failure is { } failure ? Outcomes.ExitCodeOf(failure) : ExitCode.Done;
+                return reply.Failure is { } failure ? CommandOutcomes.ExitCodeOf(failure) : ExitCode.Done;
             };
         });
     }

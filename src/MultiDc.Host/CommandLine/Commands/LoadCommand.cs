@@ -215,7 +215,7 @@ internal static class LoadCommand
         {
             var key = Shown.Quoted(row.Operation.Key.Span);
             error.WriteLine($"{file.Name}:{row.Line}: key {key} was not loaded: {Outcomes.Describe(result)}");
-            return summary.Unknown > 0 ? ExitCode.UnknownOutcome : Outcomes.ExitCodeOf(result);
+            return summary.Unknown > 0 ? ExitCode.UnknownOutcome : CommandOutcomes.ExitCodeOf(result);
         }
 
         if (summary.HasFileChanged)

@@ -34,7 +34,7 @@ internal static class PutCommand
                         : client.PutAsync(space, keyBytes, bytes, work.Remaining, cancellationToken);
                     var result = await putting.ConfigureAwait(false);
                     work.Results.Write(name, result, own?.Token);
-                    return Outcomes.ExitCodeOf(result);
+                    return CommandOutcomes.ExitCodeOf(result);
                 };
             });
     }

@@ -43,7 +43,7 @@ internal static class RebuildCommand
                     surroundings, work, keyspace, [.. names.Select(static one => new DatacenterId(one))], cancellationToken)
                     .ConfigureAwait(false);
                 work.Results.KeyspaceRebuilt(keyspace, reply);
-                return reply.Failure is { } failure ? Outcomes.ExitCodeOf(failure) : ExitCode.Done;
+                return reply.Failure is { } failure ? CommandOutcomes.ExitCodeOf(failure) : ExitCode.Done;
             };
         });
     }

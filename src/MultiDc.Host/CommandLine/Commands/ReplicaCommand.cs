@@ -40,7 +40,7 @@ internal static class ReplicaCommand
                     .Change(seat.Datacenter, grain => grain.MoveReplicaAsync(seat.ToString(), target.Name))
                     .SendAsync(work, cancellationToken).ConfigureAwait(false);
                 work.Results.ReplicaMoved(seat, target, reply);
-                return reply.Failure is { } failure ? Outcomes.ExitCodeOf(failure) : ExitCode.Done;
+                return reply.Failure is { } failure ? CommandOutcomes.ExitCodeOf(failure) : ExitCode.Done;
             };
         });
     }

@@ -57,7 +57,7 @@ internal static class ScanCommand
         catch (MultiDcUnavailableException exception)
         {
             work.Results.ScanRefused(exception.Reason, exception.Message);
-            return Outcomes.ExitCodeOf(exception.Reason);
+            return CommandOutcomes.ExitCodeOf(exception.Reason);
         }
 
         foreach (var entry in snapshot.Entries)
@@ -77,7 +77,7 @@ internal static class ScanCommand
             if (page.Rejection is { } rejection)
             {
                 work.Results.ScanRefused(rejection.Reason, rejection.Detail);
-                return Outcomes.ExitCodeOf(rejection.Reason);
+                return CommandOutcomes.ExitCodeOf(rejection.Reason);
             }
 
             foreach (var entry in page.Entries)

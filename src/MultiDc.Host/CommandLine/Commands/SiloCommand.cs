@@ -34,7 +34,7 @@ internal static class SiloCommand
                     .Change(name.Datacenter, grain => grain.DrainSiloAsync(name.Datacenter, name.Name, isLeaving))
                     .SendAsync(work, cancellationToken).ConfigureAwait(false);
                 work.Results.SiloDrained(name, isLeaving, reply);
-                return reply.Failure is { } failure ? Outcomes.ExitCodeOf(failure) : ExitCode.Done;
+                return reply.Failure is { } failure ? CommandOutcomes.ExitCodeOf(failure) : ExitCode.Done;
             };
         });
     }
@@ -54,7 +54,7 @@ internal static class SiloCommand
             {
                 var reply = await OperatorRequest.Remove(name).SendAsync(work, cancellationToken).ConfigureAwait(false);
                 work.Results.SiloRemoved(name, new(reply.Failure, reply is { Failure: null, WasForgotten: false }));
-                return reply.Failure is { } failure ? Outcomes.ExitCodeOf(failure) : ExitCode.Done;
+                return reply.Failure is { } failure ? CommandOutcomes.ExitCodeOf(failure) : ExitCode.Done;
             };
         });
     }
@@ -84,7 +84,7 @@ internal static class SiloCommand
             {
                 var reply = await OperatorRequest.Forget(name).SendAsync(work, cancellationToken).ConfigureAwait(false);
                 work.Results.SiloForgotten(name.ToString(), reply);
-                return reply.Failure is { } failure ? Outcomes.ExitCodeOf(failure) : ExitCode.Done;
+                return reply.Failure is { } failure ? CommandOutcomes.ExitCodeOf(failure) : ExitCode.Done;
             };
         });
     }

@@ -51,7 +51,7 @@ internal static class TokenCommand
                 };
                 var reply = await request.SendAsync(work, cancellationToken).ConfigureAwait(false);
                 work.Results.TokenCreated(id, name, token, reply);
-                return reply.Failure is { } failure ? Outcomes.ExitCodeOf(failure) : ExitCode.Done;
+                return reply.Failure is { } failure ? CommandOutcomes.ExitCodeOf(failure) : ExitCode.Done;
             };
         });
     }
@@ -64,7 +64,7 @@ internal static class TokenCommand
             var report = await (request with { IsRead = true }).SendAsync(work, cancellationToken).ConfigureAwait(false);
             if (report.Failure is { } failure)
             {
-                throw new CommandException(Outcomes.ExitCodeOf(failure), Outcomes.Describe(failure));
+                throw new CommandException(CommandOutcomes.ExitCodeOf(failure), Outcomes.Describe(failure));
             }
 
             work.Results.Tokens(report.Tokens);
@@ -95,7 +95,7 @@ internal static class TokenCommand
                 var reply = await ChangeOf(work, grain => grain.RevokeTokenAsync(chosen))
                     .SendAsync(work, cancellationToken).ConfigureAwait(false);
                 work.Results.TokenRevoked(chosen, reply);
-                return reply.Failure is { } failure ? Outcomes.ExitCodeOf(failure)
+                return reply.Failure is { } failure ? CommandOutcomes.ExitCodeOf(failure)
                     : reply.HasChanged ? ExitCode.Done : ExitCode.KeyNotFound;
             };
         });

@@ -81,7 +81,7 @@ internal static class WatchCommand
         {
             work.Results.WatchEnded(token);
             work.Results.ScanRefused(exception.Reason, exception.Message);
-            return Outcomes.ExitCodeOf(exception.Reason);
+            return CommandOutcomes.ExitCodeOf(exception.Reason);
         }
 
         work.Results.WatchEnded(token);

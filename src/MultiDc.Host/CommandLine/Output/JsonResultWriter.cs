@@ -53,7 +53,7 @@ internal sealed class JsonResultWriter(TextWriter output) : IResultWriter
     public void KeyspaceChanged(string name, WriteResult result) => WriteOutcome("keyspace", name, result, null);
 
     public void KeyspaceDropped(string name, bool isForGood, bool isDropped, WriteResult result) =>
-        KeyspaceChanged(name, isDropped && result is Unknown ? new Unknown(Outcomes.DescribeDropped(name)) : result);
+        KeyspaceChanged(name, isDropped && result is Unknown ? new Unknown(CommandOutcomes.DescribeDropped(name)) : result);
 
     public void DroppedKeyspaces(IReadOnlyList<DroppedKeyspace> keyspaces)
     {
@@ -260,7 +260,7 @@ internal sealed class JsonResultWriter(TextWriter output) : IResultWriter
             foreach (var (operation, step) in (applied.Succeeded ? batch.Then : batch.Else).Zip(applied.Results))
             {
                 json.WriteStartObject();
-                json.WriteString("operation", Outcomes.NameOf(operation));
+                json.WriteString("operation", CommandOutcomes.NameOf(operation));
                 if (step.Entry is { } entry)
                 {
                     OutcomeJson.WriteEntry(json, entry);

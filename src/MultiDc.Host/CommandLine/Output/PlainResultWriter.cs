@@ -71,7 +71,7 @@ internal sealed class PlainResultWriter(TextWriter output, TextWriter error, boo
         foreach (var (operation, step) in (applied.Succeeded ? batch.Then : batch.Else).Zip(applied.Results))
         {
             // An absent key has no third column, where an empty value has an empty one.
-            output.WriteLine($"{Outcomes.NameOf(operation)}\t{Shown.Of(operation.Key.Span)}"
+            output.WriteLine($"{CommandOutcomes.NameOf(operation)}\t{Shown.Of(operation.Key.Span)}"
                 + (step.Entry is { } entry ? $"\t{Shown.Of(entry.Value.Span)}" : step.Number is { } number ? $"\t{number}" : ""));
         }
 
@@ -280,7 +280,7 @@ internal sealed class PlainResultWriter(TextWriter output, TextWriter error, boo
     {
         if (isDropped && result is Unknown)
         {
-            error.WriteLine(Outcomes.DescribeDropped(name));
+            error.WriteLine(CommandOutcomes.DescribeDropped(name));
         }
         else
         {

@@ -27,7 +27,7 @@ internal sealed class BatchLoader(IMultiDcClient client, string keyspace, BenchO
         stop.ThrowIfCancellationRequested();
         if (writer.Failure is var (_, result))
         {
-            throw Outcomes.ExitCodeOf(result) == ExitCode.Rejected
+            throw CommandOutcomes.ExitCodeOf(result) == ExitCode.Rejected
                 ? new CommandException(ExitCode.Rejected, $"a batch could not be loaded: {Outcomes.Describe(result)}")
                 : new CommandException(ExitCode.Unavailable, $"a batch could not be loaded in {BulkWriter.MaxAttempts} attempts: {result}");
         }

@@ -95,7 +95,7 @@ internal sealed class BenchRun(BenchOptions options, IBenchTarget target, TimePr
                             break;
                         }
 
-                        if (outcome.Refusal is { } refusal && Outcomes.ExitCodeOf(refusal) == ExitCode.Rejected)
+                        if (outcome.Refusal is { } refusal && CommandOutcomes.ExitCodeOf(refusal) == ExitCode.Rejected)
                         {
                             throw new CommandException(ExitCode.Rejected, $"a key could not be loaded: {Outcomes.Describe(refusal)}");
                         }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using MultiDc.Client;
+using MultiDc.Client.Following;
 using MultiDc.OrleansProviders.Shared;
 
 namespace MultiDc.OrleansProviders.GlobalGrains.Records;

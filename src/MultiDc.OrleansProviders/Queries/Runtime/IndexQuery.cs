@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text;
 using MultiDc.Client;
+using MultiDc.Client.Following;
 using MultiDc.OrleansProviders.Queries.Core;
 
 namespace MultiDc.OrleansProviders.Queries.Runtime;
