@@ -139,7 +139,7 @@ public sealed partial class FarmTests(FarmCluster shared) : IClassFixture<FarmCl
         // The port is this test's, and nobody listens.
         using var port = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         port.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        var builder = Host.CreateEmptyApplicationBuilder(new());
+        var builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(new());
         builder.Configuration["ConnectionStrings:multidc"] = $"{port.LocalEndPoint}";
 
         var away = Assert.Throws<InvalidOperationException>(
@@ -151,7 +151,7 @@ public sealed partial class FarmTests(FarmCluster shared) : IClassFixture<FarmCl
     [Fact]
     public void A_silo_does_not_wait_for_itself()
     {
-        var builder = Host.CreateEmptyApplicationBuilder(new());
+        var builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(new());
         builder.UseOrleans(static silo => silo.UseMultiDc(static options =>
         {
             (options.Datacenter, options.DataFolder) = ("dc1", Path.Combine(AppContext.BaseDirectory, "unused"));

@@ -45,7 +45,7 @@ internal static class ApplicationHost
 
     private static HostApplicationBuilder CreateBuilder(string application, string connection, Type[] classes)
     {
-        var builder = Host.CreateEmptyApplicationBuilder(new());
+        var builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(new());
         builder.Configuration.AddCommandLine([$"MultiDc:Application={application}", $"ConnectionStrings:multidc={connection}"]);
         builder.Logging.AddSimpleConsole().SetMinimumLevel(LogLevel.Warning);
         builder.Services.Configure<ConsoleLoggerOptions>(static console => console.LogToStandardErrorThreshold = LogLevel.Trace);
