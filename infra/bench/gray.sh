@@ -58,10 +58,10 @@ main() {
     "$local_sh" check >/dev/null || exit $not_permitted
     if [ $build -eq 1 ]; then
         say "building"
-        for project in src/MultiDc.Host infra/wan src/samples/MultiDc.Bank; do build_project $project; done
+        for project in src/MultiDc.Host infra/wan tests/MultiDc.Bank; do build_project $project; done
 
         # The silos restart after each fault, and would otherwise compile their code during the next one.
-        "$root/tests/scripts/precompile.sh" "$root/src/MultiDc.Host/$built" "$root/src/samples/MultiDc.Bank/$built" >&2
+        "$root/tests/scripts/precompile.sh" "$root/src/MultiDc.Host/$built" "$root/tests/MultiDc.Bank/$built" >&2
     fi
 
     say "starting the datacenters"

@@ -53,7 +53,7 @@ public sealed class GlobalGrainsRolloutTests(ITestOutputHelper output) : IAsyncL
         File.Copy(Repository.PathOf("tests/MultiDc.Upgrade.Tests/Projects/Bank.xml"), Path.Combine(folder, "multidc-bank.csproj"));
         (await new TestProcess(
             "dotnet", "build", folder, "-c", "Release", "-nodeReuse:false", $"-p:Libraries={libraries}",
-            $"-p:Sources={Repository.PathOf("src/samples/MultiDc.Bank")}").RunAsync()).EnsureSuccess();
+            $"-p:Sources={Repository.PathOf("tests/MultiDc.Bank")}").RunAsync()).EnsureSuccess();
         return Path.Combine(folder, "bin/Release/net10.0/multidc-bank.dll");
     }
 }

@@ -11,7 +11,7 @@ internal sealed record Release(string Name, string Silo, string Client, string B
         "today's",
         Repository.PathOf("src", "MultiDc.Host", "bin", "Release", "net10.0", "multidc.dll"),
         Repository.PathOf("tests", "MultiDc.Upgrade.Client", "bin", "Release", "net10.0", "MultiDc.Upgrade.Client.dll"),
-        Repository.PathOf("src", "samples", "MultiDc.Bank", "bin", "Release", "net10.0", "multidc-bank.dll"));
+        Repository.PathOf("tests", "MultiDc.Bank", "bin", "Release", "net10.0", "multidc-bank.dll"));
 
     /// <summary>The releases in <c>releases.txt</c>, oldest first.</summary>
     public static IReadOnlyList<(string Version, string Commit)> All { get; } =

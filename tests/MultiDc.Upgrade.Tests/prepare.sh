@@ -40,14 +40,16 @@ build() {
 
 build_release() {
     git archive "$commit" | tar -x -C "$work"
+    local bank=$work/tests/MultiDc.Bank
+    [ -d "$bank" ] || bank=$work/src/samples/MultiDc.Bank # as in release 0.6.0
     mkdir "$work/tests/Libraries"
     cp $here/Projects/Libraries.xml "$work/tests/Libraries/Libraries.csproj"
     build "$work/tests/Libraries"
     mv "$work/src/MultiDc.Host/bin/Release/net10.0" "$work/built/silo"
     mv "$work/tests/Libraries/bin/Release/net10.0" "$work/built/libraries"
     local programs=("$work/built/silo")
-    if [ -d "$work/src/samples/MultiDc.Bank" ]; then
-        mv "$work/src/samples/MultiDc.Bank/bin/Release/net10.0" "$work/built/bank"
+    if [ -d "$bank" ]; then
+        mv "$bank/bin/Release/net10.0" "$work/built/bank"
         programs+=("$work/built/bank")
     fi
     tests/scripts/precompile.sh "${programs[@]}" >&2

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Microsoft.Extensions.Time.Testing;
 using MultiDc.Backup;
+using MultiDc.Backup.Tests.Backups;
 using MultiDc.Ring;
 
 namespace MultiDc.Host.Tests.Backups;

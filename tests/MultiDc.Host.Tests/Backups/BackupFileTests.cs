@@ -1,5 +1,6 @@
 using System.Text;
 using MultiDc.Backup;
+using MultiDc.Backup.Tests.Backups;
 using MultiDc.Client;
 using MultiDc.Ring;
 

@@ -1,3 +1,4 @@
+using MultiDc.Backup.Tests.Backups;
 using MultiDc.Ring;
 
 namespace MultiDc.Host.Tests.Backups;

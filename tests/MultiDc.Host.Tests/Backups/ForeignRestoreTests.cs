@@ -1,4 +1,5 @@
 using MultiDc.Backup;
+using MultiDc.Backup.Tests.Backups;
 using MultiDc.Grains;
 using MultiDc.Host.Tests.Loading;
 using MultiDc.Testing.Links;

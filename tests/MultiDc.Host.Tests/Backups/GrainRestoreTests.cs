@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Time.Testing;
+using MultiDc.Backup.Tests.Backups;
 using MultiDc.OrleansProviders.Shared;
 
 namespace MultiDc.Host.Tests.Backups;

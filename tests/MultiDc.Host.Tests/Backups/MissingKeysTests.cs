@@ -1,5 +1,6 @@
 using System.Text;
 using Microsoft.Extensions.Time.Testing;
+using MultiDc.Backup.Tests.Backups;
 using MultiDc.Backup.Undelete;
 using MultiDc.Client;
 using MultiDc.Host.Tests.Loading;

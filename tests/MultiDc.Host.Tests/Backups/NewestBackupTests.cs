@@ -1,5 +1,6 @@
 using MultiDc.Backup;
-using MultiDc.Host.Tests.Buckets;
+using MultiDc.Backup.Tests.Backups;
+using MultiDc.Backup.Tests.Buckets;
 
 namespace MultiDc.Host.Tests.Backups;
 

@@ -1,6 +1,6 @@
 using MultiDc.Access;
+using MultiDc.Backup.Tests.Buckets;
 using MultiDc.Client;
-using MultiDc.Host.Tests.Buckets;
 using MultiDc.Host.Tests.Commands;
 
 namespace MultiDc.Host.Tests.Backups;

@@ -1,3 +1,4 @@
+using MultiDc.Backup.Tests.Backups;
 using MultiDc.Client;
 using MultiDc.Grains;
 using MultiDc.Ring;

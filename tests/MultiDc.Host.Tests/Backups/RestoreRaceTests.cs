@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text;
 using Microsoft.Extensions.Time.Testing;
+using MultiDc.Backup.Tests.Backups;
 using MultiDc.Client;
 using MultiDc.Grains;
 using MultiDc.Ring;

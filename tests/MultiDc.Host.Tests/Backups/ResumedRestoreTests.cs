@@ -1,6 +1,7 @@
 using System.Text;
 using Microsoft.Extensions.Time.Testing;
 using MultiDc.Backup;
+using MultiDc.Backup.Tests.Backups;
 using MultiDc.Client;
 using MultiDc.Host.Tests.Loading;
 using MultiDc.Ring;

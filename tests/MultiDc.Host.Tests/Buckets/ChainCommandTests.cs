@@ -2,9 +2,11 @@ using System.Buffers;
 using MultiDc.Backup;
 using MultiDc.Backup.Chains;
 using MultiDc.Backup.Stores;
+using MultiDc.Backup.Tests.Backups;
+using MultiDc.Backup.Tests.Buckets;
 using MultiDc.Client;
 using MultiDc.Host.Tests.Backups;
-using static MultiDc.Host.Tests.Buckets.ChainBench;
+using static MultiDc.Backup.Tests.Buckets.ChainBench;
 
 namespace MultiDc.Host.Tests.Buckets;
 

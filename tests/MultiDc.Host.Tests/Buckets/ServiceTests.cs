@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Http;
 using MultiDc.Backup;
 using MultiDc.Backup.Chains;
 using MultiDc.Backup.Stores;
+using MultiDc.Backup.Tests.Backups;
 using MultiDc.Host.Tests.Backups;
 
 namespace MultiDc.Host.Tests.Buckets;

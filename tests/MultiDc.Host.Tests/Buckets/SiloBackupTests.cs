@@ -3,6 +3,8 @@ using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Access;
 using MultiDc.Backup;
 using MultiDc.Backup.Chains;
+using MultiDc.Backup.Tests.Backups;
+using MultiDc.Backup.Tests.Buckets;
 using MultiDc.Client;
 using MultiDc.Host.Tests.Backups;
 using MultiDc.Ring;

@@ -1,5 +1,6 @@
 using System.Text;
 using MultiDc.Backup.Chains;
+using MultiDc.Backup.Tests.Buckets;
 using MultiDc.Client;
 using MultiDc.Host.Tests.Backups;
 using MultiDc.Ring;

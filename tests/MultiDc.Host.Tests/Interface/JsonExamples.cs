@@ -1,4 +1,5 @@
 using MultiDc.Access;
+using MultiDc.Backup.Tests.Backups;
 using MultiDc.Client;
 using MultiDc.CommandLine;
 using MultiDc.CommandLine.Output;

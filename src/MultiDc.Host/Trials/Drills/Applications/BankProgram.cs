@@ -7,14 +7,14 @@ internal static class BankProgram
 {
     public static Option<FileInfo?> CreateOption() => new("--program")
     {
-        Description = "The application. Default: multidc-bank, as built from src/samples/MultiDc.Bank.", HelpName = "file",
+        Description = "The application. Default: multidc-bank, as built from tests/MultiDc.Bank.", HelpName = "file",
     };
 
     public static string Find(string? chosen, DrillStage stage)
     {
-        var file = chosen ?? stage.System.InClone("src/samples/MultiDc.Bank/bin/Release/net10.0/multidc-bank");
+        var file = chosen ?? stage.System.InClone("tests/MultiDc.Bank/bin/Release/net10.0/multidc-bank");
         return File.Exists(file)
             ? file
-            : throw new DrillFailedException($"there is no {file}. Build it with: dotnet build src/samples/MultiDc.Bank -c Release");
+            : throw new DrillFailedException($"there is no {file}. Build it with: dotnet build tests/MultiDc.Bank -c Release");
     }
 }

@@ -1,15 +1,14 @@
 using System.Collections.Concurrent;
 using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
-using MultiDc.Backup;
 using MultiDc.Backup.Chains;
 using MultiDc.Backup.Scheduling;
 using MultiDc.Backup.Stores;
+using MultiDc.Backup.Tests.Backups;
 using MultiDc.Client;
-using MultiDc.Host.Tests.Backups;
 using MultiDc.Testing.Cluster;
 
-namespace MultiDc.Host.Tests.Buckets;
+namespace MultiDc.Backup.Tests.Buckets;
 
 /// <summary>A store in memory, and what tests do with its chains. Its lists have short pages, and the first one is empty.</summary>
 internal sealed class ChainBench : IBackupStore

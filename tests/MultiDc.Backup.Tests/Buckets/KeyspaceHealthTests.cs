@@ -1,7 +1,7 @@
 using MultiDc.Backup.Scheduling;
 using MultiDc.Ring;
 
-namespace MultiDc.Host.Tests.Buckets;
+namespace MultiDc.Backup.Tests.Buckets;
 
 public sealed class KeyspaceHealthTests
 {

@@ -5,7 +5,7 @@ using MultiDc.Grains;
 using MultiDc.Ring;
 using MultiDc.TestingHost.InMemory;
 
-namespace MultiDc.Host.Tests.Backups;
+namespace MultiDc.Backup.Tests.Backups;
 
 /// <summary>
 /// The client in memory, without keyspaces at first. The test can write between any two keys of a scan, and knows what each shard had at

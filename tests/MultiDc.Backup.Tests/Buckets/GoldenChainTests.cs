@@ -1,6 +1,6 @@
 using MultiDc.Backup.Chains;
 
-namespace MultiDc.Host.Tests.Buckets;
+namespace MultiDc.Backup.Tests.Buckets;
 
 /// <summary>Format 1 of chains. The file has an object in each line: its name, and its bytes in Base64. Its key is 32 zeros.</summary>
 [Trait("Check", "true")]
@@ -10,7 +10,7 @@ public sealed class GoldenChainTests
     public async Task It_is_read_and_its_segments_are_still_written_so()
     {
         var bench = new ChainBench();
-        foreach (var line in File.ReadLines(Repository.PathOf("tests", "MultiDc.Host.Tests", "Buckets", "chain-1.txt")))
+        foreach (var line in File.ReadLines(Repository.PathOf("tests", "MultiDc.Backup.Tests", "Buckets", "chain-1.txt")))
         {
             await bench.PutAsync(line.Split(' ')[0], Convert.FromBase64String(line.Split(' ')[1]), default);
         }

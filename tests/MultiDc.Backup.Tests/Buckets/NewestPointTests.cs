@@ -1,9 +1,8 @@
-using MultiDc.Backup;
 using MultiDc.Backup.Chains;
-using MultiDc.Host.Tests.Backups;
-using static MultiDc.Host.Tests.Buckets.ChainBench;
+using MultiDc.Backup.Tests.Backups;
+using static MultiDc.Backup.Tests.Buckets.ChainBench;
 
-namespace MultiDc.Host.Tests.Buckets;
+namespace MultiDc.Backup.Tests.Buckets;
 
 /// <summary>Which point a restore takes, if clocks, drops or rollbacks make that hard to tell.</summary>
 public sealed class NewestPointTests

@@ -1,11 +1,10 @@
-using MultiDc.Backup;
 using MultiDc.Backup.Chains;
 using MultiDc.Backup.Stores;
+using MultiDc.Backup.Tests.Backups;
 using MultiDc.Client;
-using MultiDc.Host.Tests.Backups;
-using static MultiDc.Host.Tests.Buckets.ChainBench;
+using static MultiDc.Backup.Tests.Buckets.ChainBench;
 
-namespace MultiDc.Host.Tests.Buckets;
+namespace MultiDc.Backup.Tests.Buckets;
 
 /// <summary>The writer of a silo, with a system and a bucket in memory.</summary>
 public sealed class ChainTests : IAsyncLifetime

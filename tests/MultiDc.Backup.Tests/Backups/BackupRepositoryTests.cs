@@ -1,8 +1,7 @@
 using Microsoft.Extensions.Time.Testing;
-using MultiDc.Backup;
 using MultiDc.Ring;
 
-namespace MultiDc.Host.Tests.Backups;
+namespace MultiDc.Backup.Tests.Backups;
 
 /// <summary>What only programs see of backups. The tests of the commands cover the rest.</summary>
 public sealed class BackupRepositoryTests : IAsyncLifetime

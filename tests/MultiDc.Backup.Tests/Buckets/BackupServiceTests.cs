@@ -1,15 +1,14 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using MultiDc.Backup;
 using MultiDc.Backup.Chains;
 using MultiDc.Backup.Stores;
+using MultiDc.Backup.Tests.Backups;
 using MultiDc.Client;
 using MultiDc.Client.Locks;
-using MultiDc.Host.Tests.Backups;
 using MultiDc.Testing.Cluster;
-using static MultiDc.Host.Tests.Buckets.ChainBench;
+using static MultiDc.Backup.Tests.Buckets.ChainBench;
 
-namespace MultiDc.Host.Tests.Buckets;
+namespace MultiDc.Backup.Tests.Buckets;
 
 /// <summary>Two silos compete for the lock of backups, with a system and a bucket in memory.</summary>
 public sealed class BackupServiceTests

@@ -1,6 +1,6 @@
 using MultiDc.Backup.Chains;
 
-namespace MultiDc.Host.Tests.Buckets;
+namespace MultiDc.Backup.Tests.Buckets;
 
 /// <summary>Random runs of the two-phase commit, watched with any delays.</summary>
 public sealed class ExactCutTests

@@ -1,6 +1,6 @@
 using MultiDc.Backup.Chains;
 
-namespace MultiDc.Host.Tests.Buckets;
+namespace MultiDc.Backup.Tests.Buckets;
 
 /// <summary>The pure rules that choose systems and points, and that delete chains. Times are in minutes.</summary>
 public sealed class ChainRuleTests

@@ -1,9 +1,8 @@
-using MultiDc.Backup;
 using MultiDc.Backup.Chains;
-using MultiDc.Host.Tests.Backups;
-using static MultiDc.Host.Tests.Buckets.ChainBench;
+using MultiDc.Backup.Tests.Backups;
+using static MultiDc.Backup.Tests.Buckets.ChainBench;
 
-namespace MultiDc.Host.Tests.Buckets;
+namespace MultiDc.Backup.Tests.Buckets;
 
 /// <summary>The writer reads its newest chain back, with a system and a bucket in memory.</summary>
 public sealed class VerificationTests : IAsyncLifetime

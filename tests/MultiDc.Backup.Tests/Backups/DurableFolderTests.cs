@@ -1,6 +1,4 @@
-using MultiDc.Backup;
-
-namespace MultiDc.Host.Tests.Backups;
+namespace MultiDc.Backup.Tests.Backups;
 
 /// <summary>What a backup does with the answers of macOS, where only F_FULLFSYNC reaches the disk.</summary>
 public sealed class DurableFolderTests

@@ -1,9 +1,8 @@
 using System.Text;
 using CsCheck;
-using MultiDc.Backup;
 using MultiDc.Backup.Chains;
 
-namespace MultiDc.Host.Tests.Buckets;
+namespace MultiDc.Backup.Tests.Buckets;
 
 /// <summary>The rule that tells a system from a copy of its disks, and the formats of claims.</summary>
 public sealed class WriterClaimTests
@@ -35,7 +34,7 @@ public sealed class WriterClaimTests
     [Trait("Check", "true")]
     public void The_formats_are_those_of_the_golden_file()
     {
-        var golden = Repository.Read("tests", "MultiDc.Host.Tests", "Buckets", "claim-1.txt").Split('\n', 3);
+        var golden = Repository.Read("tests", "MultiDc.Backup.Tests", "Buckets", "claim-1.txt").Split('\n', 3);
         string[] origins = ["0123456789ab", "56e9b398897d"];
         string[] written = [Claim.Record, Claim.ObjectName, Encoding.ASCII.GetString(KeyspaceRoster.Encode(origins))];
         Assert.Equal(golden, written);

@@ -1,6 +1,6 @@
 using MultiDc.Backup.Stores;
 
-namespace MultiDc.Host.Tests.Buckets;
+namespace MultiDc.Backup.Tests.Buckets;
 
 /// <summary>A restore passes over a point with a retired key, but must report a damaged one.</summary>
 public sealed class RetiredKeyTests
