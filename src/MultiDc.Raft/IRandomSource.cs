@@ -1,7 +1,7 @@
 namespace MultiDc.Raft;
 
 /// <summary>Randomness for election timeouts, passed in so that a seed reproduces a run.</summary>
-public interface IRandomSource
+internal interface IRandomSource
 {
     /// <summary>A number from <paramref name="minInclusive"/> up to but not including <paramref name="maxExclusive"/>.</summary>
     int Next(int minInclusive, int maxExclusive);
@@ -9,7 +9,7 @@ public interface IRandomSource
 
 /// <summary>SplitMix64 (Steele, Lea, Flood 2014): the same seed gives the same numbers on every machine and version.</summary>
 /// <param name="seed">Any number.</param>
-public sealed class SeededRandomSource(ulong seed) : IRandomSource
+internal sealed class SeededRandomSource(ulong seed) : IRandomSource
 {
     private ulong state = seed;
 

@@ -7,7 +7,7 @@ namespace MultiDc.Raft;
 /// Checks of what cannot happen unless the code or the disk is wrong. On in Release: the replica stops, its files stay, an alert rises;
 /// liveness is lost and safety kept.
 /// </summary>
-public static class Invariant
+internal static class Invariant
 {
     /// <summary>Throws <see cref="RaftInvariantException"/> unless the condition holds.</summary>
     /// <param name="condition">What must be true.</param>
@@ -28,4 +28,4 @@ public static class Invariant
 /// <summary>
 /// The impossible happened: the replica that threw this must stop and must not be restarted over the same state unexamined.
 /// </summary>
-public sealed class RaftInvariantException(string message) : Exception(message);
+internal sealed class RaftInvariantException(string message) : Exception(message);

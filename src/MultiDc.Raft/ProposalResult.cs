@@ -1,7 +1,7 @@
 namespace MultiDc.Raft;
 
 /// <summary>Why a proposal or read was not taken. It did not happen and never will.</summary>
-public enum ProposalRefusal
+internal enum ProposalRefusal
 {
     /// <summary>Taken.</summary>
     None,
@@ -40,7 +40,7 @@ public enum ProposalRefusal
 /// another entry is applied at that index, it never will be.
 /// </param>
 /// <param name="Detail">Why not, in words, where the refusal alone does not say it.</param>
-public readonly record struct ProposalResult(ProposalRefusal Refusal, EntryId Id, string? Detail = null)
+internal readonly record struct ProposalResult(ProposalRefusal Refusal, EntryId Id, string? Detail = null)
 {
     /// <summary>Whether the proposal entered the log.</summary>
     public bool Accepted => Refusal == ProposalRefusal.None;

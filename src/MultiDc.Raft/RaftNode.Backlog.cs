@@ -6,7 +6,7 @@ namespace MultiDc.Raft;
 /// The backlog: compacted entries that the host still has on disk. They are committed, so they never change, and a read may take any time.
 /// A follower gets them in ordinary appends.
 /// </summary>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     /// <summary>The host can read the entries after this index, up to <see cref="CompactedTo"/>. Null: it has no backlog.</summary>
     public LogIndex? BacklogStart { get; set; }

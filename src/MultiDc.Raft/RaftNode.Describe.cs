@@ -1,7 +1,7 @@
 namespace MultiDc.Raft;
 
 /// <summary>Looking inside.</summary>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     private static readonly SortedList<ReplicaId, Progress> NoFollowers = [];
 

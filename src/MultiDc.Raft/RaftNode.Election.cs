@@ -1,7 +1,7 @@
 namespace MultiDc.Raft;
 
 /// <summary>How a replica stands for election (§3.4), after it has asked for pre-votes (§9.6), and how it becomes a follower.</summary>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     private const ulong MaxTimerDoublings = 4;
 

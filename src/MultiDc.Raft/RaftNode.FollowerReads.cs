@@ -9,7 +9,7 @@ namespace MultiDc.Raft;
 /// and the follower before it serves the read.
 /// </para>
 /// </summary>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     private FollowerReads? followerReads;
 

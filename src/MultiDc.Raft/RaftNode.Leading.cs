@@ -1,7 +1,7 @@
 namespace MultiDc.Raft;
 
 /// <summary>A leadership (§3.4): how it begins, what happens at each tick and before each <see cref="Ready"/>, and how it ends.</summary>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     // Null while this replica does not lead. Only a leader's methods take it as an argument.
     private Leadership? leadership;

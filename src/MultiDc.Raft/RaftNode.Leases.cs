@@ -32,7 +32,7 @@ namespace MultiDc.Raft;
 /// A replica that counts itself must be the only activation over its store. The host must check that after the read came.
 /// </para>
 /// </summary>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     private MonotonicTime observedTime;
 

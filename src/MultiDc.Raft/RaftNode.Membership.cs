@@ -5,7 +5,7 @@ namespace MultiDc.Raft;
 /// truncated or another one follows. At most one is uncommitted at a time. None is proposed before an entry of the leader's own term is
 /// committed (Ongaro, raft-dev 2015). So the majorities of any two configurations that can be in force at once have a replica in common.
 /// </summary>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     // A silent group cannot know who is present, so it refuses a change. It must still be awake when the caller retries.
     private const int AwakeForRetryTimeouts = 20;

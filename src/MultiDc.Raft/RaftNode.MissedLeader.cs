@@ -1,7 +1,7 @@
 namespace MultiDc.Raft;
 
 /// <summary>A leader whose process is gone. The host may know that before an election timeout has passed.</summary>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     // A new leader of witnesses does not wait for it.
     private readonly MissedLeader missedLeader = new();

@@ -8,7 +8,7 @@ namespace MultiDc.Raft;
 /// with a lease, which reads without asking anybody, offers only what it has committed itself.
 /// </para>
 /// </summary>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     private EntryId highestOffer;
 

@@ -4,7 +4,7 @@ namespace MultiDc.Raft;
 /// <param name="Term">The leader's term.</param>
 /// <param name="Number">Its number among the rounds of heartbeats.</param>
 /// <param name="Followers">The followers to probe.</param>
-public sealed record ProbedRound(Term Term, ulong Number, IReadOnlyList<ReplicaId> Followers);
+internal sealed record ProbedRound(Term Term, ulong Number, IReadOnlyList<ReplicaId> Followers);
 
 /// <summary>
 /// A read needs one fact from an answered heartbeat: at some moment after the read had come, the follower had not acted in a greater term
@@ -15,7 +15,7 @@ public sealed record ProbedRound(Term Term, ulong Number, IReadOnlyList<ReplicaI
 /// follower works, so check-quorum ignores it. If a probe is lost, the next heartbeat confirms its reads.
 /// </para>
 /// </summary>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     /// <summary>
     /// Begins a round for the reads that wait, if probes can replace all its heartbeats. Call it before <c>TryGetReady</c>, which

@@ -20,7 +20,7 @@ namespace MultiDc.Raft;
 /// </list>
 /// While a member is away, the group does not fall silent.
 /// </summary>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     /// <summary>Whether this replica waits for an input and needs no ticks.</summary>
     public bool IsQuiesced { get; private set; }

@@ -9,7 +9,7 @@ namespace MultiDc.Raft;
 /// all.
 /// </para>
 /// </summary>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     private readonly List<ReadState> readStates = [];
     private readonly List<ReadRequestId> readsLost = [];

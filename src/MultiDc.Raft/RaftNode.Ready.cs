@@ -1,7 +1,7 @@
 namespace MultiDc.Raft;
 
 /// <summary>What leaves the core, and in which order it may take effect.</summary>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     private static readonly Ready Nothing = new();
 

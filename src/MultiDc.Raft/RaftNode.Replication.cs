@@ -4,7 +4,7 @@ using System.ComponentModel;
 namespace MultiDc.Raft;
 
 /// <summary>The leader's log becomes everyone's log (§3.5), and what a majority holds is committed (§3.6).</summary>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     /// <summary>Appends a command to the log if this replica leads.</summary>
     public ProposalResult Propose(ReadOnlyMemory<byte> payload)

@@ -1,7 +1,7 @@
 namespace MultiDc.Raft;
 
 /// <summary>Log compaction and followers that need what was compacted (§5). The state itself is the host's business.</summary>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     private readonly List<ReplicaId> snapshotsToSend = [];
 
@@ -157,4 +157,4 @@ public sealed partial class RaftNode
 /// <param name="AwaitsSnapshot">
 /// Whether its next entry was compacted away, and nothing is sent to it until <see cref="RaftNode.ReportSnapshot"/>.
 /// </param>
-public readonly record struct LaggingFollower(LogIndex Match, bool AwaitsSnapshot);
+internal readonly record struct LaggingFollower(LogIndex Match, bool AwaitsSnapshot);

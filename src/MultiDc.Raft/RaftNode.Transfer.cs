@@ -1,7 +1,7 @@
 namespace MultiDc.Raft;
 
 /// <summary>Handing over the leadership (§3.10): the target first gets the whole log, and is then told to campaign at once.</summary>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     /// <summary>True while this replica leads, but refuses proposals because it hands the leadership over.</summary>
     public bool IsHandingOver => leadership is { Transfer.IsUnderWay: true };

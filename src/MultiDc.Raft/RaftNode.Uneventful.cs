@@ -4,7 +4,7 @@ namespace MultiDc.Raft;
 /// What a host may leave for its next round, because nothing changes by it but a count. With many groups, rounds are most of the work,
 /// and most of what reaches an idle group is of this kind.
 /// </summary>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     /// <summary>
     /// How many of the next ticks will change nothing. The host may give them late, but before the next input, and need not ask for a

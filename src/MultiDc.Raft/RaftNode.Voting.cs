@@ -1,7 +1,7 @@
 namespace MultiDc.Raft;
 
 /// <summary>How a replica answers candidates (§3.4), and when it votes for nobody (§4.2.3).</summary>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     private ReplicaId votedFor;
     private int ticksSinceLeaderHeard;

@@ -6,7 +6,7 @@ namespace MultiDc.Raft;
 /// What a leader sends to a witness: ids without payloads, and metadata without state. <see cref="CommitQuorum"/> says why that is
 /// enough, and when commits no longer wait for a full voter.
 /// </summary>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     /// <summary>
     /// For how many election timeouts a full voter must be silent before a witness stands in for it. The default is 1. Raise it while this

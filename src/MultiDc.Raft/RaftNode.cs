@@ -5,7 +5,7 @@ namespace MultiDc.Raft;
 /// <see cref="Tick"/>, <see cref="Step"/>, <see cref="Propose"/>, <see cref="ReadIndex"/>; the output is a <see cref="Ready"/>; after the
 /// host has carried it out it calls <see cref="Advance"/>. The same inputs with the same random numbers give the same outputs.
 /// </summary>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     private readonly RaftNodeOptions options;
     private readonly IRandomSource random;

@@ -3,7 +3,7 @@ using System.ComponentModel;
 namespace MultiDc.Raft;
 
 /// <summary>What a <see cref="RaftNode"/> is told once. Times are counted in ticks; how long a tick lasts is the host's business.</summary>
-public sealed record RaftNodeOptions
+internal sealed record RaftNodeOptions
 {
     /// <summary>This replica.</summary>
     public required ReplicaId Id { get; init; }

@@ -1,7 +1,7 @@
 namespace MultiDc.Raft;
 
 /// <summary>Which part a replica plays (§3.2, §9.6).</summary>
-public enum RaftRole
+internal enum RaftRole
 {
     /// <summary>Answers a leader.</summary>
     Follower,
@@ -18,12 +18,12 @@ public enum RaftRole
 
 /// <summary>A caller's name for a linearizable read; unique among the reads that wait.</summary>
 /// <param name="Value">Any number the host chooses.</param>
-public readonly record struct ReadRequestId(ulong Value);
+internal readonly record struct ReadRequestId(ulong Value);
 
 /// <summary>The read may be served from a state machine that has applied at least <paramref name="Index"/> (§6.4).</summary>
 /// <param name="Id">The request.</param>
 /// <param name="Index">The read index.</param>
-public readonly record struct ReadState(ReadRequestId Id, LogIndex Index);
+internal readonly record struct ReadState(ReadRequestId Id, LogIndex Index);
 
 /// <summary>
 /// What the host must do next, always in this order:
@@ -38,7 +38,7 @@ public readonly record struct ReadState(ReadRequestId Id, LogIndex Index);
 /// (<see cref="ReadyWrite.MayRunInBackground"/>). Such a write may end while the host carries out later Readys. There is one write at a
 /// time, so no Ready has another until it has ended. A crash at any moment is safe.
 /// </summary>
-public sealed record Ready
+internal sealed record Ready
 {
     /// <summary>What is to be made durable. Null: nothing new, or the last write has not ended.</summary>
     public ReadyWrite? Write { get; init; }
@@ -66,7 +66,7 @@ public sealed record Ready
 }
 
 /// <summary>What one <see cref="Ready"/> wants durable, in one atomic write.</summary>
-public sealed record ReadyWrite
+internal sealed record ReadyWrite
 {
     /// <summary>Term, vote and commit index. Null if the stored ones stay (<see cref="RaftNodeOptions.CommitHintEntries"/>).</summary>
     public HardState? HardState { get; init; }

@@ -4,7 +4,7 @@ namespace MultiDc.Raft;
 /// <param name="Term">The leader's term.</param>
 /// <param name="Accepted">Acceptances of exactly this entry; none if zero.</param>
 /// <param name="Round">Answers to heartbeats up to this round; none if zero.</param>
-public readonly record struct UneventfulAnswers(Term Term, LogIndex Accepted, ulong Round)
+internal readonly record struct UneventfulAnswers(Term Term, LogIndex Accepted, ulong Round)
 {
     /// <summary>Whether the message is one.</summary>
     public bool Include(RaftMessage message) => message switch

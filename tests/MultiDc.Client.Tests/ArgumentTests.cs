@@ -152,8 +152,7 @@ public sealed class ArgumentTests : IDisposable
 
     // Grains run in silos, which take a negative time for none.
     private static IEnumerable<MethodInfo> Methods() =>
-        from assembly in (Assembly[])[typeof(IMultiDcClient).Assembly, typeof(ShardRouter).Assembly, typeof(KeyLimits).Assembly]
-        from type in assembly.GetExportedTypes()
+        from type in typeof(IMultiDcClient).Assembly.GetExportedTypes().Append(typeof(ShardRouter))
         where !type.Name.StartsWith("Codec_", StringComparison.Ordinal) && !type.Name.StartsWith("Copier_", StringComparison.Ordinal)
             && type.Namespace?.StartsWith("OrleansCodeGen", StringComparison.Ordinal) != true && !type.IsAssignableTo(typeof(IGrain))
         from method in type.GetMethods(BindingFlags.Public | BindingFlags.Static | BindingFlags.Instance | BindingFlags.DeclaredOnly)

@@ -21,8 +21,7 @@ internal static class ClientSection
         "LeaseMargin", "LeaseMaxDriftPpm", "LogMemoryBytes", "MaxWaitingWatchers", "MemoryLimitBytes", "PreferredLeaderDatacenters",
         "PumpThreads", "QuiesceAfterTicks", "RefillBytesPerSecond", "RefillLogBytes", "RefuseForeignRestores", "ReplaceLostStores",
         "ShowCallsToFilters", "SiloKey",
-        "StoreCacheBytes", "StoreReserveBytes", "TickInterval", "UnsafeFollowerReadsWithoutReadIndex", "UnsafeReadsOfAnyAge",
-        "UnsafeReadsWithoutReadIndex", "UnsafeSecondActivationPeriod", "UnsafeWatchesResumeFromNow", "WatchHistoryBytes",
+        "StoreCacheBytes", "StoreReserveBytes", "TickInterval", "UnsafeSecondActivationPeriod", "WatchHistoryBytes",
         "WatchHistoryBytesPerReplica", "Weight",
     ];
 

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace MultiDc.Client.Hosting;
 
 /// <summary>For adapters that must serve the synchronous members of an interface. Applications await their calls instead.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class MultiDcBlocking
+internal static class MultiDcBlocking
 {
     // Most calls end within this time, and leave the pool alone.
     private const int QuickMs = 20;

@@ -4,7 +4,7 @@ using System.Net;
 namespace MultiDc.Routing;
 
 /// <summary>Describes what is wrong with a topology, in sentences that an operator can act on.</summary>
-public static class TopologyValidation
+internal static class TopologyValidation
 {
     /// <summary>All problems. Empty if the topology is valid.</summary>
     public static IEnumerable<string> Problems(MultiDcTopologyOptions options)

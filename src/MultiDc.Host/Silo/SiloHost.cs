@@ -64,7 +64,11 @@ internal static class SiloHost
 
         builder.UseOrleans(orleans =>
         {
-            orleans.UseMultiDc(options => options.Process = multiDc.Process);
+            orleans.UseMultiDc(options =>
+            {
+                options.Process = multiDc.Process;
+                options.UnsafeReadsWithoutReadIndex = silo.UnsafeReadsWithoutReadIndex;
+            });
             UseClustering(orleans, multiDc, silo);
             UseGrainStorage(orleans, silo);
             SampleCluster.ExcludeFrom(orleans);

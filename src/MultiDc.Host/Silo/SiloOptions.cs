@@ -87,6 +87,9 @@ internal sealed class SiloOptions
     /// </summary>
     public TimeSpan IAmAlivePeriod { get; set; } = TimeSpan.FromSeconds(5);
 
+    /// <summary>Lets every replica answer reads at once, so that the demo can show that its checker finds stale reads.</summary>
+    public bool UnsafeReadsWithoutReadIndex { get; set; }
+
     internal IPAddress ListensOn => IPAddress.Parse(ListenAddress.Length > 0 ? ListenAddress : Address);
 }
 

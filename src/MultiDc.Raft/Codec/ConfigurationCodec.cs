@@ -14,7 +14,7 @@ namespace MultiDc.Raft;
 /// part bits:  1 voter | 2 voter of the outgoing half | 4 learner | 8 learner when the joint configuration is left | 16 witness
 /// </code>
 /// </summary>
-public static class ConfigurationCodec
+internal static class ConfigurationCodec
 {
     /// <summary>The first byte of a configuration that is nothing but voters.</summary>
     public const byte VotersOnlyFormatVersion = 1;

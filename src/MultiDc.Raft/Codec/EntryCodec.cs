@@ -10,7 +10,7 @@ namespace MultiDc.Raft;
 /// </code>
 /// The checksum covers bytes 0 to 21 and the payload.
 /// </summary>
-public static class EntryCodec
+internal static class EntryCodec
 {
     /// <summary>The first byte of an encoded entry.</summary>
     public const byte FormatVersion = 1;

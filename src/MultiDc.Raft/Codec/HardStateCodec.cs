@@ -9,7 +9,7 @@ namespace MultiDc.Raft;
 /// 0 version=1 | 1 term u64 | 9 voted for u64 | 17 commit u64 | 25 crc32c u32 of bytes 0 to 24
 /// </code>
 /// </summary>
-public static class HardStateCodec
+internal static class HardStateCodec
 {
     /// <summary>The first byte of an encoded hard state.</summary>
     public const byte FormatVersion = 1;

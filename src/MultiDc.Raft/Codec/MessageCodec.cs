@@ -11,7 +11,7 @@ namespace MultiDc.Raft;
 /// is written in the lowest version that can say it, and in no other, so that it has one encoding, and replicas that know only version 1
 /// understand all that version 1 can say. Version 3 adds follower reads and commit offers.
 /// </summary>
-public static class MessageCodec
+internal static class MessageCodec
 {
     /// <summary>The greatest first byte of a message, unless the host uses follower reads or commit offers.</summary>
     public const byte FormatVersion = 2;

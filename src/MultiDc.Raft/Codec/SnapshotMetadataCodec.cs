@@ -9,7 +9,7 @@ namespace MultiDc.Raft;
 /// 0 version=1 | 1 last included term u64 | 9 last included index u64 | 17 configuration | crc32c u32 of all before
 /// </code>
 /// </summary>
-public static class SnapshotMetadataCodec
+internal static class SnapshotMetadataCodec
 {
     /// <summary>The first byte of encoded metadata.</summary>
     public const byte FormatVersion = 1;

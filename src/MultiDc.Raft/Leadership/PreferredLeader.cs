@@ -1,7 +1,7 @@
 namespace MultiDc.Raft;
 
 /// <summary>Who should lead, when some datacenters are preferred over others (§3.10 hands the leadership over).</summary>
-public static class PreferredLeader
+internal static class PreferredLeader
 {
     /// <summary>
     /// The replica to hand the leadership to. It is a full voter that is ready, in a datacenter that is preferred over the leader's. Of

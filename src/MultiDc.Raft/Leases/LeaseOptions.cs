@@ -5,7 +5,7 @@ namespace MultiDc.Raft;
 /// shorten the election timeout of a group turn leases off first, since a replica that restarts keeps its promises for the timeout it has
 /// then.
 /// </summary>
-public sealed record LeaseOptions
+internal sealed record LeaseOptions
 {
     /// <summary>
     /// The least time between two ticks, in nanoseconds of the machine's monotonic clock. Ticks may come late, and one that is held up may

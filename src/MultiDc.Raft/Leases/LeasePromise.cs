@@ -5,7 +5,7 @@ namespace MultiDc.Raft;
 /// <param name="HeldNanoseconds">
 /// For how long after that it gives no vote but in an election that its leader asked for, in nanoseconds of that clock; zero: no promise.
 /// </param>
-public readonly record struct LeasePromise(MonotonicTime Clock, long HeldNanoseconds)
+internal readonly record struct LeasePromise(MonotonicTime Clock, long HeldNanoseconds)
 {
     /// <summary>No promise, from a replica without <see cref="RaftNodeOptions.Lease"/>.</summary>
     public static readonly LeasePromise None;

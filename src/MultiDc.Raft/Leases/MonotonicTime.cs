@@ -5,7 +5,7 @@ namespace MultiDc.Raft;
 /// never compared, only how fast they advance.
 /// </summary>
 /// <param name="Nanoseconds">The reading; never negative.</param>
-public readonly record struct MonotonicTime(long Nanoseconds) : IComparable<MonotonicTime>
+internal readonly record struct MonotonicTime(long Nanoseconds) : IComparable<MonotonicTime>
 {
     /// <inheritdoc/>
     public int CompareTo(MonotonicTime other) => Nanoseconds.CompareTo(other.Nanoseconds);

@@ -1,7 +1,7 @@
 namespace MultiDc.Raft;
 
 /// <summary>What a change makes of a replica (§4).</summary>
-public enum ConfigurationChangeKind
+internal enum ConfigurationChangeKind
 {
     /// <summary>A voter with the whole state; promotes a learner.</summary>
     AddVoter,
@@ -20,10 +20,10 @@ public enum ConfigurationChangeKind
 /// <param name="Kind">What to make of the replica.</param>
 /// <param name="Replica">The replica.</param>
 /// <param name="Datacenter">Where a replica that is added stands. Said once: a replica never moves.</param>
-public readonly record struct ConfigurationChange(ConfigurationChangeKind Kind, ReplicaId Replica, DatacenterTag Datacenter = default);
+internal readonly record struct ConfigurationChange(ConfigurationChangeKind Kind, ReplicaId Replica, DatacenterTag Datacenter = default);
 
 /// <summary>How a group gets from one configuration to the next (§4.2, §4.3).</summary>
-public enum ConfigurationTransition
+internal enum ConfigurationTransition
 {
     /// <summary>In one step when it changes at most one voter (§4.2), otherwise as <see cref="JointImplicit"/>.</summary>
     Auto,

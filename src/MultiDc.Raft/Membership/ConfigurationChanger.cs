@@ -12,7 +12,7 @@ namespace MultiDc.Raft;
 /// </code>
 /// When it may be used (one change at a time, an entry of the leader's term committed first, caught-up learners) is the leader's business.
 /// </summary>
-public static class ConfigurationChanger
+internal static class ConfigurationChanger
 {
     /// <summary>Applies changes in one step. Refused when together they change more than one voter, and while joint.</summary>
     public static bool TrySimple(

@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace MultiDc.Raft.Paxos;
 
 /// <summary>What an acceptor keeps of one key, and its rules.</summary>
 /// <param name="Promised">The greatest ballot that it has promised.</param>
 /// <param name="Accepted">The ballot of <paramref name="State"/>.</param>
 /// <param name="State">The last state that it has accepted.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Acceptor(Ballot Promised, Ballot Accepted, RegisterState State)
+internal sealed record Acceptor(Ballot Promised, Ballot Accepted, RegisterState State)
 {
     /// <summary>An acceptor that has never heard of the key.</summary>
     public static Acceptor Initial { get; } = new(default, default, RegisterState.Initial);

@@ -1,12 +1,9 @@
-using System.ComponentModel;
-
 namespace MultiDc.Raft.Paxos;
 
 /// <summary>A ballot number. The default is less than all that proposers use.</summary>
 /// <param name="Round">Compared first.</param>
 /// <param name="Proposer">A random number of the proposer. Safety does not need it to be unique.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Ballot(ulong Round, ulong Proposer) : IComparable<Ballot>
+internal readonly record struct Ballot(ulong Round, ulong Proposer) : IComparable<Ballot>
 {
     /// <summary>The same proposer's next ballot.</summary>
     public Ballot Next => this with { Round = Round + 1 };

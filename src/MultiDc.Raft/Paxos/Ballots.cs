@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace MultiDc.Raft.Paxos;
 
 /// <summary>
@@ -12,8 +10,7 @@ namespace MultiDc.Raft.Paxos;
 /// length tells a claim from a clock that is ahead. Acceptors only compare rounds.
 /// </remarks>
 /// <param name="proposer">The proposer's random number.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Ballots(ulong proposer)
+internal sealed class Ballots(ulong proposer)
 {
     private const int LengthShift = 10;
     private const int EndShift = 20;

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace MultiDc.Raft.Paxos;
 
@@ -14,8 +13,7 @@ namespace MultiDc.Raft.Paxos;
 /// 7 acceptor  promised ballot, accepted ballot, state
 /// </code>
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class PaxosCodec
+internal static class PaxosCodec
 {
     private const byte Version = 1;
 

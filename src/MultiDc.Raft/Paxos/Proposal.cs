@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace MultiDc.Raft.Paxos;
 
 /// <summary>
@@ -13,8 +11,7 @@ namespace MultiDc.Raft.Paxos;
 /// </remarks>
 /// <param name="change">Makes the next value, and a result for the client. It may run in each attempt.</param>
 /// <typeparam name="TResult">The result.</typeparam>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Proposal<TResult>(Func<ReadOnlyMemory<byte>, (ReadOnlyMemory<byte> Value, TResult Result)> change)
+internal sealed class Proposal<TResult>(Func<ReadOnlyMemory<byte>, (ReadOnlyMemory<byte> Value, TResult Result)> change)
 {
     // The attempts that have sent a changed state. At most one of them is in the chain.
     private readonly List<(Ballot Ballot, TResult Result)> attempts = [];

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace MultiDc.Raft.Paxos;
 
 /// <summary>
@@ -8,8 +6,7 @@ namespace MultiDc.Raft.Paxos;
 /// <see cref="Proposal{TResult}"/> that changes nothing.
 /// </summary>
 /// <param name="acceptors">The number of acceptors.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Reading(int acceptors)
+internal sealed class Reading(int acceptors)
 {
     private Replies? replies;
 

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace MultiDc.Raft.Paxos;
 
@@ -9,8 +8,7 @@ namespace MultiDc.Raft.Paxos;
 /// The ballots that made this state and those before it, oldest first, but only the last one of each proposer. That is enough, because a
 /// proposer has one proposal for a key at a time. So a busy rival never makes it forget another's attempt.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RegisterState(ReadOnlyMemory<byte> Value, ImmutableArray<Ballot> Recent)
+internal sealed record RegisterState(ReadOnlyMemory<byte> Value, ImmutableArray<Ballot> Recent)
 {
     /// <summary>How many proposers a state remembers. Part of the stored format.</summary>
     public const int MaxRecent = 64;

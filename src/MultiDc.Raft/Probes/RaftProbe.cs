@@ -1,7 +1,7 @@
 namespace MultiDc.Raft;
 
 /// <summary>The rare branches of the core, see <see cref="IRaftProbes"/>. In memory only: the numbers may change.</summary>
-public enum RaftProbe
+internal enum RaftProbe
 {
     /// <summary>
     /// A request of an earlier term was answered with this replica's term, so that its sender steps down or catches up (§3.3).

@@ -190,32 +190,24 @@ public sealed class MultiDcOptions : MultiDcTopologyOptions
     public int MaxWaitingWatchers { get; set; } = 10_000;
 
     /// <summary>
-    /// Breaks watches on purpose, to check that tests notice: a watch that continues misses the changes since it stopped. Never set this.
-    /// Default: false.
+    /// Breaks watches on purpose, to check that tests notice: a watch that continues misses the changes since it stopped.
     /// </summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public bool UnsafeWatchesResumeFromNow { get; set; }
+    internal bool UnsafeWatchesResumeFromNow { get; set; }
 
     /// <summary>
-    /// Breaks linearizability on purpose, to check that tests notice: any replica answers reads immediately. Never set this. Default:
-    /// false.
+    /// Breaks linearizability on purpose, to check that tests notice: any replica answers reads immediately.
     /// </summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public bool UnsafeReadsWithoutReadIndex { get; set; }
+    internal bool UnsafeReadsWithoutReadIndex { get; set; }
 
     /// <summary>
-    /// Breaks bounded and local reads on purpose, to check that tests notice: their age is always reported as zero. Never set this.
-    /// Default: false.
+    /// Breaks bounded and local reads on purpose, to check that tests notice: their age is always reported as zero.
     /// </summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public bool UnsafeReadsOfAnyAge { get; set; }
+    internal bool UnsafeReadsOfAnyAge { get; set; }
 
     /// <summary>
-    /// Breaks linearizable reads by followers on purpose, to check that tests notice: followers do not ask the leader. Never set this.
-    /// Default: false.
+    /// Breaks linearizable reads by followers on purpose, to check that tests notice: followers do not ask the leader.
     /// </summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public bool UnsafeFollowerReadsWithoutReadIndex { get; set; }
+    internal bool UnsafeFollowerReadsWithoutReadIndex { get; set; }
 
     /// <summary>
     /// How often a replica of this silo is activated a second time while it runs, for drills. Orleans may do that at any time. The

@@ -6,7 +6,7 @@ using MultiDc.Storage;
 namespace MultiDc.Server.StateMachine;
 
 /// <summary>Checks the records, commands and rows of key-value shards: whether they are readable, and whether they can be right.</summary>
-public sealed class KeyValueContentCheck : IStoredContentCheck
+internal sealed class KeyValueContentCheck : IStoredContentCheck
 {
     private const string Founded = "founded/";
 

@@ -4,7 +4,7 @@ using MultiDc.Storage;
 namespace MultiDc.Server.StateMachine;
 
 /// <summary>A readable form of a row of a shard's state, or of a command of its log. For tools that inspect a stopped store.</summary>
-public abstract record StoredContent
+internal abstract record StoredContent
 {
     /// <summary>Reads a row.</summary>
     /// <exception cref="FormatException">The row is not a row of a key-value state, or has a later version.</exception>
@@ -75,7 +75,7 @@ public abstract record StoredContent
 
 /// <summary>A row: a key with its value.</summary>
 /// <param name="Entry">The key, the value and their revisions.</param>
-public sealed record StoredEntry(KeyValueEntry Entry) : StoredContent;
+internal sealed record StoredEntry(KeyValueEntry Entry) : StoredContent;
 
 /// <summary>A row: a session.</summary>
 /// <param name="Session">The session. Its number is the index of the entry that opened it.</param>
@@ -84,48 +84,48 @@ public sealed record StoredEntry(KeyValueEntry Entry) : StoredContent;
 /// <param name="Outcome">The outcome of its last write. Null if it has not written.</param>
 /// <param name="OutcomeRevision">The revision of that write.</param>
 /// <param name="Answer">The result that a retry of that write gets. Null if that is only the revision.</param>
-public sealed record StoredSession(
+internal sealed record StoredSession(
     SessionId Session, SessionSequence LastSequence, LogIndex LastUsedAt, StoredOutcome? Outcome, Revision OutcomeRevision, Applied? Answer = null) : StoredContent;
 
 /// <summary>A row: the greatest token that the shard has seen under a guard's name.</summary>
 /// <param name="Name">The name.</param>
 /// <param name="Token">The token.</param>
 /// <param name="RaisedAt">The index of the first write with this token.</param>
-public sealed record StoredGuard(string Name, ulong Token, LogIndex RaisedAt) : StoredContent;
+internal sealed record StoredGuard(string Name, ulong Token, LogIndex RaisedAt) : StoredContent;
 
 /// <summary>A row: a lease.</summary>
 /// <param name="Lease">The lease.</param>
 /// <param name="Ttl">The time to live after each renewal. Zero: it has expired, and ends when no transaction holds its keys.</param>
 /// <param name="RenewedAt">The index of its last renewal.</param>
 /// <param name="Keys">The number of keys that are bound to it.</param>
-public sealed record StoredLease(LeaseId Lease, TimeSpan Ttl, LogIndex RenewedAt, int Keys) : StoredContent;
+internal sealed record StoredLease(LeaseId Lease, TimeSpan Ttl, LogIndex RenewedAt, int Keys) : StoredContent;
 
 /// <summary>A row: a key is bound to a lease.</summary>
-public sealed record StoredBoundKey(LeaseId Lease, ReadOnlyMemory<byte> Key) : StoredContent;
+internal sealed record StoredBoundKey(LeaseId Lease, ReadOnlyMemory<byte> Key) : StoredContent;
 
 /// <summary>A command: these leases expire, unless they were renewed meanwhile.</summary>
 /// <param name="Leases">The leases.</param>
-public sealed record StoredLeaseExpiry(IReadOnlyList<LeaseId> Leases) : StoredContent;
+internal sealed record StoredLeaseExpiry(IReadOnlyList<LeaseId> Leases) : StoredContent;
 
 /// <summary>A row: the shard's clock, by which keys with a time to live end.</summary>
 /// <param name="Milliseconds">Its last reading.</param>
-public sealed record StoredClock(ulong Milliseconds) : StoredContent;
+internal sealed record StoredClock(ulong Milliseconds) : StoredContent;
 
 /// <summary>A command: the shard's clock advances, and keys whose time to live is over are deleted.</summary>
 /// <param name="ClockMilliseconds">The reading of the clock.</param>
-public sealed record StoredKeyExpiry(ulong ClockMilliseconds) : StoredContent;
+internal sealed record StoredKeyExpiry(ulong ClockMilliseconds) : StoredContent;
 
 /// <summary>A command: a session is opened.</summary>
-public sealed record StoredSessionOpening : StoredContent;
+internal sealed record StoredSessionOpening : StoredContent;
 
 /// <summary>A command: a write of a session.</summary>
 /// <param name="Session">The session.</param>
 /// <param name="Sequence">The number of the write in the session.</param>
 /// <param name="Operation">The operation.</param>
-public sealed record StoredWrite(SessionId Session, SessionSequence Sequence, WriteOperation Operation) : StoredContent;
+internal sealed record StoredWrite(SessionId Session, SessionSequence Sequence, WriteOperation Operation) : StoredContent;
 
 /// <summary>The outcome of a write.</summary>
-public enum StoredOutcome
+internal enum StoredOutcome
 {
     /// <summary>It was applied.</summary>
     Applied,

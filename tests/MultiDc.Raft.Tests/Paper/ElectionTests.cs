@@ -190,7 +190,8 @@ public sealed class ElectionTests
     [InlineData(5, 1, 2, RaftRole.Candidate)]
     [InlineData(5, 2, 0, RaftRole.Leader)]
     [InlineData(5, 1, 3, RaftRole.Follower)]
-    public void S3_4_a_majority_of_the_whole_group_elects_and_a_majority_of_refusals_ends_it(int size, int granted, int refused, RaftRole then)
+    internal void S3_4_a_majority_of_the_whole_group_elects_and_a_majority_of_refusals_ends_it(
+        int size, int granted, int refused, RaftRole then)
     {
         var subject = Candidate(size);
         subject.Messages();

@@ -17,10 +17,10 @@ public static class ClusterSettling
     extension(MultiDcTestCluster cluster)
     {
         /// <summary>The replica grain.</summary>
-        public IReplicaGrain Replica(ReplicaAddress replica) => cluster.Grains.GetGrain<IReplicaGrain>(replica.ToString());
+        internal IReplicaGrain Replica(ReplicaAddress replica) => cluster.Grains.GetGrain<IReplicaGrain>(replica.ToString());
 
         /// <summary>The replica grain as silos ask it: those of system shards serve nobody else.</summary>
-        public IReplicaGrain ReplicaAsSilo(string replica) => new SignedReplica(
+        internal IReplicaGrain ReplicaAsSilo(string replica) => new SignedReplica(
             cluster.Grains.GetGrain<IReplicaGrain>(replica),
             cluster.Silos.First(static silo => silo.IsUp).Services.GetRequiredService<SiloAuthenticator>().Own);
 

@@ -40,7 +40,9 @@ public sealed class FakeLink(DatacenterId datacenter, Func<Type, string, object?
 
     public TimeSpan? RoundTripTime { get; set; }
 
-    public SystemDescription? System { get; set; }
+    internal SystemDescription? System { get; set; }
+
+    SystemDescription? IDatacenterLink.System => System;
 
     public bool TryGetGrain<TGrain>(string key, [NotNullWhen(true)] out TGrain? grain)
         where TGrain : class, IGrainWithStringKey

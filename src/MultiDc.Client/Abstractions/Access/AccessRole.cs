@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace MultiDc.Access;
 
 /// <summary>What a user may do. Each right includes those before it. The numbers are on the wire.</summary>
@@ -23,8 +21,7 @@ public enum AccessRight
 /// </param>
 /// <param name="Right">The right.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.AccessRole")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AccessRole(
+internal sealed record AccessRole(
     [property: Id(0)] string User, [property: Id(1)] string Keyspace, [property: Id(2)] string Prefix, [property: Id(3)] AccessRight Right)
 {
     /// <summary>Stands for every user who has logged in.</summary>

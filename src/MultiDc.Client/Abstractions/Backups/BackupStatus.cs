@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace MultiDc;
 
@@ -9,8 +8,7 @@ namespace MultiDc;
 /// <param name="Problem">What fails now. Null if nothing does.</param>
 /// <param name="Keyspaces">The age of each keyspace's backup.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.BackupStatus")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BackupStatus(
+internal sealed record BackupStatus(
     [property: Id(0)] string To, [property: Id(1)] bool IsWriter, [property: Id(2)] string? Problem,
     [property: Id(3)] ImmutableArray<BackupAge> Keyspaces)
 {
@@ -37,8 +35,7 @@ public sealed record BackupStatus(
 /// <param name="Keyspace">The keyspace.</param>
 /// <param name="Detail">Names the object that is missing or changed.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.BackupDamageReport")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BackupDamageReport([property: Id(0)] string Keyspace, [property: Id(1)] string Detail);
+internal sealed record BackupDamageReport([property: Id(0)] string Keyspace, [property: Id(1)] string Detail);
 
 /// <summary>How much of a keyspace a restore could lack.</summary>
 /// <param name="Keyspace">The keyspace.</param>
@@ -46,8 +43,7 @@ public sealed record BackupDamageReport([property: Id(0)] string Keyspace, [prop
 /// <param name="Age">All writes that are older are in the backup. Without a point: how long the silo has tried.</param>
 /// <param name="Limit">A greater age shows a fault.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.BackupAge")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BackupAge(
+internal sealed record BackupAge(
     [property: Id(0)] string Keyspace, [property: Id(1)] bool HasPoint, [property: Id(2)] TimeSpan Age, [property: Id(3)] TimeSpan Limit)
 {
     /// <summary>True if the silo has read a restore point back in full, and has found no damage since.</summary>
@@ -64,16 +60,14 @@ public sealed record BackupAge(
 }
 
 /// <summary>How the package MultiDc.Backup reports to its silo.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IBackupReporter
+internal interface IBackupReporter
 {
     /// <summary>Null if this silo takes no part in backups.</summary>
     BackupStatus? Status { get; }
 }
 
 /// <summary>What a silo tells the package MultiDc.Backup.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IBackupSilo
+internal interface IBackupSilo
 {
     /// <summary>Null if this silo writes no backups: it has no address for them, or is a witness.</summary>
     BackupSettings? Settings { get; }

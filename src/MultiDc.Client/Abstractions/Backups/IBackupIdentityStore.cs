@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace MultiDc;
 
 /// <summary>
 /// Keeps the record by which the package MultiDc.Backup tells a system from a copy of its disks. The record is replicated with the ring, so
 /// it is in no keyspace and in no backup.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IBackupIdentityStore
+internal interface IBackupIdentityStore
 {
     /// <summary>Reads the record linearizably. Null if none has been written yet.</summary>
     /// <exception cref="IOException">The ring is unavailable.</exception>

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using MultiDc.Access;
 
 namespace MultiDc.Grains;
@@ -13,8 +12,7 @@ namespace MultiDc.Grains;
 /// <see cref="IRingGrain"/>, take it from Orleans' request context, under the name <see cref="TicketKey"/>.
 /// </remarks>
 [Alias("MultiDc.IAccessGrain")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IAccessGrain : IGrainWithStringKey
+internal interface IAccessGrain : IGrainWithStringKey
 {
     /// <summary>The name of the ticket in the request context.</summary>
     const string TicketKey = "multidc.ticket";
@@ -59,16 +57,14 @@ public interface IAccessGrain : IGrainWithStringKey
 /// </param>
 /// <param name="Mode">Whether the silo checks rights.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.LoginChallenge")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LoginChallenge([property: Id(0)] ReadOnlyMemory<byte> Nonce, [property: Id(1)] AccessMode Mode);
+internal sealed record LoginChallenge([property: Id(0)] ReadOnlyMemory<byte> Nonce, [property: Id(1)] AccessMode Mode);
 
 /// <summary>Proves who a client is.</summary>
 /// <param name="Nonce">The nonce of the challenge.</param>
 /// <param name="Certificates">The client's certificate in DER, then those of intermediate authorities.</param>
 /// <param name="Signature">The signature.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.LoginRequest")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LoginRequest(
+internal sealed record LoginRequest(
     [property: Id(0)] ReadOnlyMemory<byte> Nonce, [property: Id(1)] ImmutableArray<ReadOnlyMemory<byte>> Certificates,
     [property: Id(2)] ReadOnlyMemory<byte> Signature);
 
@@ -78,8 +74,7 @@ public sealed record LoginRequest(
 /// <param name="Ticket">The ticket. It means nothing to clients.</param>
 /// <param name="Lifetime">How long it is valid.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.LoginReply")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LoginReply(
+internal sealed record LoginReply(
     [property: Id(0)] Rejected? Refusal, [property: Id(1)] string User, [property: Id(2)] ReadOnlyMemory<byte> Ticket,
     [property: Id(3)] TimeSpan Lifetime);
 
@@ -90,8 +85,7 @@ public sealed record LoginReply(
 /// <param name="Remaining">How long his ticket is still valid.</param>
 /// <param name="Roles">The roles that apply to him.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.CallerReport")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CallerReport(
+internal sealed record CallerReport(
     [property: Id(0)] AccessMode Mode, [property: Id(1)] string User, [property: Id(2)] bool IsAdministrator,
     [property: Id(3)] TimeSpan Remaining, [property: Id(4)] ImmutableArray<AccessRole> Roles)
 {
@@ -113,7 +107,6 @@ public sealed record CallerReport(
 /// <param name="Administrators">The users who may do everything, by the silo's configuration.</param>
 /// <param name="Roles">The roles, by user, keyspace and prefix.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.RoleReport")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RoleReport(
+internal sealed record RoleReport(
     [property: Id(0)] WriteResult? Failure, [property: Id(1)] AccessMode Mode, [property: Id(2)] ImmutableArray<string> Administrators,
     [property: Id(3)] ImmutableArray<AccessRole> Roles);

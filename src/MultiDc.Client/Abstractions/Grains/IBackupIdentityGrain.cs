@@ -5,7 +5,7 @@ namespace MultiDc.Grains;
 
 /// <summary>Tells a backup command which backups are the system's own. Silos of release 0.4.0 and earlier do not have this grain.</summary>
 [Alias("MultiDc.IBackupIdentityGrain"), DefaultGrainType("system"), EditorBrowsable(EditorBrowsableState.Never)]
-public interface IBackupIdentityGrain : IGrainWithStringKey
+internal interface IBackupIdentityGrain : IGrainWithStringKey
 {
     /// <inheritdoc cref="IBackupIdentityStore.ReadAsync"/>
     [Alias("ReadBackupIdentity")]

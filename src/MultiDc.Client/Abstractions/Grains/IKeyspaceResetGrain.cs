@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Orleans.Concurrency;
 using Orleans.Metadata;
 
@@ -9,8 +8,7 @@ namespace MultiDc.Grains;
 /// does this, with the same key. Silos of release 0.2.0 and earlier cannot.
 /// </summary>
 [Alias("MultiDc.IKeyspaceResetGrain"), DefaultGrainType("ring")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IKeyspaceResetGrain : IGrainWithStringKey
+internal interface IKeyspaceResetGrain : IGrainWithStringKey
 {
     /// <summary>
     /// Drops a keyspace, so that it can be restored, and creates an empty one with the same name and settings, in one step. Changes nothing

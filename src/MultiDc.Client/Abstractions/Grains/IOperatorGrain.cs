@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace MultiDc.Grains;
 
@@ -8,8 +7,7 @@ namespace MultiDc.Grains;
 /// release 0.1.0 do not have this grain.
 /// </summary>
 [Alias("MultiDc.IOperatorGrain")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IOperatorGrain : IGrainWithStringKey
+internal interface IOperatorGrain : IGrainWithStringKey
 {
     /// <summary>
     /// Permanently retires the store of a silo that is dead and never comes back. The other silos of its datacenter take its replicas over.
@@ -131,8 +129,7 @@ public interface IOperatorGrain : IGrainWithStringKey
 /// <param name="Keyspace">The keyspace. Null if nothing is known.</param>
 /// <param name="Waiting">The shards that do not have their replicas yet, and what they wait for.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.ReplicaChangeReport")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReplicaChangeReport(
+internal sealed record ReplicaChangeReport(
     [property: Id(0)] WriteResult? Failure, [property: Id(1)] Ring.KeyspaceDescriptor? Keyspace,
     [property: Id(2)] ImmutableArray<WaitingShard> Waiting);
 
@@ -140,15 +137,13 @@ public sealed record ReplicaChangeReport(
 /// <param name="Shard">Its number.</param>
 /// <param name="Detail">What it waits for.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.WaitingShard")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record WaitingShard([property: Id(0)] int Shard, [property: Id(1)] string Detail);
+internal sealed record WaitingShard([property: Id(0)] int Shard, [property: Id(1)] string Detail);
 
 /// <summary>The answer to a request of an operator.</summary>
 /// <param name="Failure">Why it has not happened, or is not known to have. Null if it has.</param>
 /// <param name="HasChanged">False if there was nothing to change.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.OperatorReply")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record OperatorReply([property: Id(0)] WriteResult? Failure, [property: Id(1)] bool HasChanged)
+internal sealed record OperatorReply([property: Id(0)] WriteResult? Failure, [property: Id(1)] bool HasChanged)
 {
     /// <summary>Why the request, although it is done, falls short of its aim. Null if it does not.</summary>
     [Id(2)]
@@ -159,8 +154,7 @@ public sealed record OperatorReply([property: Id(0)] WriteResult? Failure, [prop
 /// <param name="IsOn">True if replicas shall be spread evenly over the silos. Those on silos that leave move in any case.</param>
 /// <param name="MovesAtOnce">The number of replicas of the datacenter that may move at the same time.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.BalanceChange")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BalanceChange([property: Id(0)] bool? IsOn, [property: Id(1)] int? MovesAtOnce)
+internal sealed record BalanceChange([property: Id(0)] bool? IsOn, [property: Id(1)] int? MovesAtOnce)
 {
     /// <summary>
     /// How many bytes per second each silo of the datacenter may send when it copies replicas. It applies at once, also to copies that are
@@ -179,8 +173,7 @@ public sealed record BalanceChange([property: Id(0)] bool? IsOn, [property: Id(1
 /// <param name="Later">The number of replicas that will move later.</param>
 /// <param name="Stuck">What cannot move now, and why.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.BalanceReport")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BalanceReport(
+internal sealed record BalanceReport(
     [property: Id(0)] WriteResult? Failure, [property: Id(1)] bool IsOn, [property: Id(2)] int MovesAtOnce,
     [property: Id(3)] ImmutableArray<SiloShare> Silos, [property: Id(4)] ImmutableArray<ReplicaMove> Moves, [property: Id(5)] int Later,
     [property: Id(6)] ImmutableArray<string> Stuck)
@@ -197,8 +190,7 @@ public sealed record BalanceReport(
 /// <param name="Weight">Its weight, compared with other silos.</param>
 /// <param name="Replicas">The number of replicas that it has.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.SiloShare")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SiloShare(
+internal sealed record SiloShare(
     [property: Id(0)] string Name, [property: Id(1)] bool IsRunning, [property: Id(2)] bool IsLeaving, [property: Id(3)] int Weight,
     [property: Id(4)] int Replicas);
 
@@ -208,8 +200,7 @@ public sealed record SiloShare(
 /// <param name="To">The silo that it moves to. Null if no known silo has that store.</param>
 /// <param name="Detail">How far the move is, or what it waits for.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.ReplicaMove")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReplicaMove(
+internal sealed record ReplicaMove(
     [property: Id(0)] string Replica, [property: Id(1)] string? From, [property: Id(2)] string? To, [property: Id(3)] string Detail)
 {
     /// <summary>How many bytes of the copy have arrived. Null: none is on its way.</summary>
@@ -230,8 +221,7 @@ public sealed record ReplicaMove(
 /// <param name="WasForgotten">True if it had been forgotten before, so that nothing was written.</param>
 /// <param name="Replicas">The number of replicas that wait for another silo.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.ForgetSiloReply")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ForgetSiloReply(
+internal sealed record ForgetSiloReply(
     [property: Id(0)] WriteResult? Failure, [property: Id(1)] bool WasForgotten, [property: Id(2)] int Replicas)
 {
     /// <summary>The answer of a datacenter that has written nothing.</summary>

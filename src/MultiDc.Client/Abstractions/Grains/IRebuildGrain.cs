@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using Orleans.Concurrency;
 using Orleans.Metadata;
 
@@ -10,8 +9,7 @@ namespace MultiDc.Grains;
 /// and earlier cannot.
 /// </summary>
 [Alias("MultiDc.IRebuildGrain"), DefaultGrainType("ring")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IRebuildGrain : IGrainWithStringKey
+internal interface IRebuildGrain : IGrainWithStringKey
 {
     /// <summary>
     /// Begins a rebuild, which goes on in this datacenter after the call. It replaces any earlier one that has not finished. The keyspace
@@ -32,8 +30,7 @@ public interface IRebuildGrain : IGrainWithStringKey
 /// <summary>How far a rebuild is.</summary>
 /// <param name="Failure">Why nothing else is known. Otherwise null.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.RebuildReport")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RebuildReport([property: Id(0)] WriteResult? Failure)
+internal sealed record RebuildReport([property: Id(0)] WriteResult? Failure)
 {
     /// <summary>The datacenter that runs it.</summary>
     [Id(1)]

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace MultiDc.Grains;
 
 /// <summary>
@@ -7,8 +5,7 @@ namespace MultiDc.Grains;
 /// <see cref="IAccessGrain"/>. Silos of release 0.2.0 do not have this grain.
 /// </summary>
 [Alias("MultiDc.IRegisterGrain")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IRegisterGrain : IGrainWithStringKey
+internal interface IRegisterGrain : IGrainWithStringKey
 {
     /// <summary>Reads a register, linearizably.</summary>
     /// <param name="group">The <see cref="Ring.KeyspaceDescriptor.Group"/> of the keyspace.</param>

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Orleans.Concurrency;
 
 namespace MultiDc.Grains;
@@ -10,8 +9,7 @@ namespace MultiDc.Grains;
 /// lost, and leave the outcome of a write unknown. <c>IMultiDcClient</c> handles all that. Call this interface only to build such a client.
 /// </summary>
 [Alias("MultiDc.IReplicaGrain")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IReplicaGrain : IGrainWithStringKey
+internal interface IReplicaGrain : IGrainWithStringKey
 {
     /// <summary>Opens a session for writes. When a shard has too many sessions, it forgets the least recently used one.</summary>
     [AlwaysInterleave, Alias("OpenSession")]
@@ -88,8 +86,7 @@ public interface IReplicaGrain : IGrainWithStringKey
 /// <summary>A request to open a session.</summary>
 /// <param name="Timeout">The time limit for the replica.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.OpenSessionRequest")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record OpenSessionRequest([property: Id(0)] TimeSpan Timeout) : ITicketedRequest
+internal sealed record OpenSessionRequest([property: Id(0)] TimeSpan Timeout) : ITicketedRequest
 {
     /// <inheritdoc cref="WriteRequest.Ticket"/>
     [Id(1)]
@@ -108,8 +105,7 @@ public sealed record OpenSessionRequest([property: Id(0)] TimeSpan Timeout) : IT
 /// <param name="Session">The session. Null if the outcome is not <see cref="Applied"/>.</param>
 /// <param name="Outcome">What happened. If it is unknown, an unused session may remain, which expires.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.OpenSessionReply")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record OpenSessionReply([property: Id(0)] SessionId? Session, [property: Id(1)] WriteResult Outcome)
+internal sealed record OpenSessionReply([property: Id(0)] SessionId? Session, [property: Id(1)] WriteResult Outcome)
 {
     /// <summary>
     /// Proves to every replica whose session it is. Writes in the session carry it. Null if they need none, and from silos of release
@@ -125,8 +121,7 @@ public sealed record OpenSessionReply([property: Id(0)] SessionId? Session, [pro
 /// <param name="Operation">The operation.</param>
 /// <param name="Timeout">The time limit for the replica. After that, the result is <see cref="Unknown"/>.</param>
 [GenerateSerializer, Immutable, SuppressReferenceTracking, Alias("MultiDc.WriteRequest")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record WriteRequest(
+internal sealed record WriteRequest(
     [property: Id(0)] SessionId Session, [property: Id(1)] SessionSequence Sequence, [property: Id(2)] WriteOperation Operation, [property: Id(3)] TimeSpan Timeout) : ITicketedRequest
 {
     /// <summary>
@@ -158,8 +153,7 @@ public sealed record WriteRequest(
 
 /// <summary>Writes of one or more callers, in order.</summary>
 [GenerateSerializer, Immutable, Alias("MultiDc.WriteManyRequest")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record WriteManyRequest([property: Id(0)] WriteRequest[] Writes) : ITicketedRequest
+internal sealed record WriteManyRequest([property: Id(0)] WriteRequest[] Writes) : ITicketedRequest
 {
     /// <inheritdoc cref="WriteRequest.Ticket"/>
     [Id(1)]
@@ -169,13 +163,11 @@ public sealed record WriteManyRequest([property: Id(0)] WriteRequest[] Writes) :
 /// <summary>The results of several writes.</summary>
 /// <param name="Results">The results, in the order of the writes.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.WriteManyReply")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record WriteManyReply([property: Id(0)] WriteResult[] Results);
+internal sealed record WriteManyReply([property: Id(0)] WriteResult[] Results);
 
 /// <summary>Reads of one or more callers.</summary>
 [GenerateSerializer, Immutable, Alias("MultiDc.ReadManyRequest")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReadManyRequest([property: Id(0)] ReadRequest[] Reads) : ITicketedRequest
+internal sealed record ReadManyRequest([property: Id(0)] ReadRequest[] Reads) : ITicketedRequest
 {
     /// <inheritdoc cref="WriteRequest.Ticket"/>
     [Id(1)]
@@ -189,15 +181,13 @@ public sealed record ReadManyRequest([property: Id(0)] ReadRequest[] Reads) : IT
 /// <summary>The results of several reads.</summary>
 /// <param name="Results">The results of the first reads, in their order. The other reads did not run.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.ReadManyReply")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReadManyReply([property: Id(0)] ReadResult[] Results);
+internal sealed record ReadManyReply([property: Id(0)] ReadResult[] Results);
 
 /// <summary>A read.</summary>
 /// <param name="Key">The key.</param>
 /// <param name="Timeout">The time limit for the replica.</param>
 [GenerateSerializer, Immutable, SuppressReferenceTracking, Alias("MultiDc.ReadRequest")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReadRequest([property: Id(0)] ReadOnlyMemory<byte> Key, [property: Id(1)] TimeSpan Timeout) : ITicketedRequest
+internal sealed record ReadRequest([property: Id(0)] ReadOnlyMemory<byte> Key, [property: Id(1)] TimeSpan Timeout) : ITicketedRequest
 {
     /// <inheritdoc cref="WriteRequest.Ticket"/>
     [Id(2)]
@@ -234,8 +224,7 @@ public sealed record ReadRequest([property: Id(0)] ReadOnlyMemory<byte> Key, [pr
 /// <param name="MaxStaleness">The greatest allowed age of the state. Null: any age.</param>
 /// <param name="Timeout">How long the replica may take to find out the age of its state.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.StaleReadRequest")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StaleReadRequest(
+internal sealed record StaleReadRequest(
     [property: Id(0)] ReadOnlyMemory<byte> Key, [property: Id(1)] TimeSpan? MaxStaleness, [property: Id(2)] TimeSpan Timeout) : ITicketedRequest
 {
     /// <inheritdoc cref="WriteRequest.Ticket"/>
@@ -248,8 +237,7 @@ public sealed record StaleReadRequest(
 /// <param name="AtLeast">The revision that must be applied.</param>
 /// <param name="Timeout">How long the replica may wait for it.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.ReadAtLeastRequest")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReadAtLeastRequest([property: Id(0)] ReadOnlyMemory<byte> Key, [property: Id(1)] Revision AtLeast, [property: Id(2)] TimeSpan Timeout) : ITicketedRequest
+internal sealed record ReadAtLeastRequest([property: Id(0)] ReadOnlyMemory<byte> Key, [property: Id(1)] Revision AtLeast, [property: Id(2)] TimeSpan Timeout) : ITicketedRequest
 {
     /// <inheritdoc cref="WriteRequest.Ticket"/>
     [Id(3)]
@@ -258,8 +246,7 @@ public sealed record ReadAtLeastRequest([property: Id(0)] ReadOnlyMemory<byte> K
 
 /// <summary>A request for one page of a scan.</summary>
 [GenerateSerializer, Immutable, Alias("MultiDc.ScanRequest")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ScanRequest : ITicketedRequest
+internal sealed record ScanRequest : ITicketedRequest
 {
     // The record is not positional, because Orleans would then serialize After in addition to this field.
     [Id(1)]
@@ -367,8 +354,7 @@ public sealed record ScanRequest : ITicketedRequest
 /// <param name="Rejection">Why the page was not served. Null if it was.</param>
 /// <param name="Revision">The revision of the shard at which the page was read.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.ScanReply")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ScanReply(
+internal sealed record ScanReply(
     [property: Id(0)] IReadOnlyList<KeyValueEntry> Entries, [property: Id(1)] bool HasMore, [property: Id(2)] ReadRejected? Rejection,
         [property: Id(3)] Revision Revision = default)
 {

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace MultiDc.Grains;
 
 /// <summary>
@@ -9,5 +7,4 @@ namespace MultiDc.Grains;
 /// <see cref="ISystemGrain"/> have this grain.
 /// </summary>
 [Alias("MultiDc.IReplicaRelayGrain")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IReplicaRelayGrain : IReplicaGrain;
+internal interface IReplicaRelayGrain : IReplicaGrain;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using MultiDc.Ring;
 using Orleans.Concurrency;
 
@@ -9,8 +8,7 @@ namespace MultiDc.Grains;
 /// the loss of any datacenter. Changes return the same results as writes. If one is <see cref="Unknown"/>, it is safe to repeat it.
 /// </summary>
 [Alias("MultiDc.IRingGrain")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IRingGrain : IGrainWithStringKey
+internal interface IRingGrain : IGrainWithStringKey
 {
     /// <summary>
     /// Returns the newest snapshot that this datacenter knows. It may lag, which is harmless: a replica rejects keys that do not belong to

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using MultiDc.Ring;
 using Orleans.Concurrency;
 using Orleans.Metadata;
@@ -8,8 +7,7 @@ namespace MultiDc.Grains;
 
 /// <summary>Gives keyspaces more shards. The key is a datacenter. Silos up to release 0.3.0 do not have it.</summary>
 [Alias("MultiDc.ISplitGrain"), DefaultGrainType("ring")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ISplitGrain : IGrainWithStringKey
+internal interface ISplitGrain : IGrainWithStringKey
 {
     /// <summary>Checks an order as <see cref="BeginSplitAsync"/> does, and changes nothing.</summary>
     [AlwaysInterleave, Alias("PlanSplit")]

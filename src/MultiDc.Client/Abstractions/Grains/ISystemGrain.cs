@@ -7,8 +7,7 @@ namespace MultiDc.Grains;
 /// Reports which system a gateway belongs to, from the silo that a call reaches first. Silos of release 0.1.0 do not have this grain.
 /// </summary>
 [Alias("MultiDc.ISystemGrain")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ISystemGrain : IGrainWithStringKey
+internal interface ISystemGrain : IGrainWithStringKey
 {
     /// <summary>Returns immediately.</summary>
     [Alias("Describe")]
@@ -22,8 +21,7 @@ public interface ISystemGrain : IGrainWithStringKey
 /// The datacenters that the silo reaches now, including its own. Calls to their replicas can go through <see cref="IReplicaRelayGrain"/>.
 /// </param>
 [GenerateSerializer, Immutable, Alias("MultiDc.SystemDescription")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SystemDescription(
+internal sealed record SystemDescription(
     [property: Id(0)] string ClusterId,
     [property: Id(1)] ImmutableArray<DatacenterId> Datacenters,
     [property: Id(2)] ImmutableArray<DatacenterId> Reached)
@@ -82,8 +80,7 @@ public sealed record SystemDescription(
 /// <param name="Access">Its <c>MultiDc:Access:Mode</c>.</param>
 /// <param name="Tls">Its <c>MultiDc:Tls:Mode</c>, or <c>Off</c>. Empty if TLS is on and the mode is not set.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.SiloSecurity")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SiloSecurity([property: Id(0)] string Silo, [property: Id(1)] string Access, [property: Id(2)] string Tls)
+internal sealed record SiloSecurity([property: Id(0)] string Silo, [property: Id(1)] string Access, [property: Id(2)] string Tls)
 {
     /// <summary><see cref="Tls"/>, with the default mode in place of an empty value.</summary>
     internal string TlsMode => Tls is "" ? "Require" : Tls;

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace MultiDc.Grains;
 
@@ -9,8 +8,7 @@ namespace MultiDc.Grains;
 /// </summary>
 /// <remarks>A token proves who a user is, as his certificate does. Silos never see it: they get the SHA-256 of its UTF-8 text.</remarks>
 [Alias("MultiDc.ITokenGrain")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ITokenGrain : IGrainWithStringKey
+internal interface ITokenGrain : IGrainWithStringKey
 {
     /// <summary>Says who a visitor is. The silo answers from its memory, also while it is cut off from the others.</summary>
     /// <returns>
@@ -42,16 +40,14 @@ public interface ITokenGrain : IGrainWithStringKey
 /// <param name="TokenHash">The SHA-256 of the token's UTF-8 text.</param>
 /// <param name="Certificate">A TLS client certificate in DER. The caller must have seen the proof that the visitor has its key.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.VisitorProof")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record VisitorProof([property: Id(0)] ReadOnlyMemory<byte> TokenHash, [property: Id(1)] ReadOnlyMemory<byte> Certificate);
+internal sealed record VisitorProof([property: Id(0)] ReadOnlyMemory<byte> TokenHash, [property: Id(1)] ReadOnlyMemory<byte> Certificate);
 
 /// <summary>What is not secret about a token.</summary>
 /// <param name="Id">Its name in lists and in the audit.</param>
 /// <param name="User">The user whom it proves.</param>
 /// <param name="CreatedAt">When it was created.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.TokenInfo")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TokenInfo([property: Id(0)] string Id, [property: Id(1)] string User, [property: Id(2)] DateTimeOffset CreatedAt)
+internal sealed record TokenInfo([property: Id(0)] string Id, [property: Id(1)] string User, [property: Id(2)] DateTimeOffset CreatedAt)
 {
     /// <summary>The number of characters of an id.</summary>
     public const int IdLength = 12;
@@ -64,5 +60,4 @@ public sealed record TokenInfo([property: Id(0)] string Id, [property: Id(1)] st
 /// <param name="Failure">Why nothing else is known. Otherwise null.</param>
 /// <param name="Tokens">The tokens, the oldest first.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.TokenReport")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TokenReport([property: Id(0)] WriteResult? Failure, [property: Id(1)] ImmutableArray<TokenInfo> Tokens);
+internal sealed record TokenReport([property: Id(0)] WriteResult? Failure, [property: Id(1)] ImmutableArray<TokenInfo> Tokens);

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace MultiDc.Grains;
 
@@ -8,8 +7,7 @@ namespace MultiDc.Grains;
 /// between them.
 /// </summary>
 [Alias("MultiDc.IUsageGrain")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IUsageGrain : IGrainWithStringKey
+internal interface IUsageGrain : IGrainWithStringKey
 {
     /// <summary>One entry for each silo of the datacenter that answers, ordered by name.</summary>
     [Alias("GetUsage")]
@@ -29,8 +27,7 @@ public interface IUsageGrain : IGrainWithStringKey
 /// </param>
 /// <param name="Flushes">How often the store has waited for its disk or database, to commit the log or applied state.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.SiloUsage")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SiloUsage(
+internal sealed record SiloUsage(
     [property: Id(0)] string Silo,
     [property: Id(1)] Guid Process,
     [property: Id(2)] TimeSpan ProcessorTime,

@@ -68,8 +68,7 @@ public sealed record IndexTracker(
     [property: Id(0)] TrackedIndex Index, [property: Id(1)] Revision Generation, [property: Id(2)] bool IsComplete);
 
 /// <summary>What a <see cref="TrackOperation"/> does.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum TrackerStep
+internal enum TrackerStep
 {
     /// <summary>Creates an incomplete tracker, unless it exists.</summary>
     Install,
@@ -90,8 +89,7 @@ public enum TrackerStep
 /// <param name="Index">The index.</param>
 /// <param name="Generation">The generation to complete.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.TrackOperation")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TrackOperation(
+internal sealed record TrackOperation(
     ReadOnlyMemory<byte> Key, [property: Id(0)] TrackerStep Step, [property: Id(1)] TrackedIndex Index,
     [property: Id(2)] Revision Generation = default) : WriteOperation(Key)
 {

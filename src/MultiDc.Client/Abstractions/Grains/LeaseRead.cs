@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace MultiDc.Grains;
 
 /// <summary>A request to read a lease.</summary>
 /// <param name="Lease">The lease.</param>
 /// <param name="Timeout">The time limit for the replica.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.LeaseReadRequest")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LeaseReadRequest([property: Id(0)] LeaseId Lease, [property: Id(1)] TimeSpan Timeout) : ITicketedRequest
+internal sealed record LeaseReadRequest([property: Id(0)] LeaseId Lease, [property: Id(1)] TimeSpan Timeout) : ITicketedRequest
 {
     /// <inheritdoc cref="WriteRequest.Ticket"/>
     [Id(2)]

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace MultiDc.Grains;
 
 /// <summary>
@@ -17,8 +15,7 @@ namespace MultiDc.Grains;
 /// <param name="Patience">How long to wait for a change. Zero: do not wait.</param>
 /// <param name="Timeout">How long the replica may take after that to find out how old its state is.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.WatchRequest")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record WatchRequest(
+internal sealed record WatchRequest(
     [property: Id(0)] WatchFilter Filter,
     [property: Id(1)] Revision? After,
     [property: Id(2)] int MaxBytes,
@@ -52,8 +49,7 @@ public sealed record WatchRequest(
 /// </param>
 /// <param name="Rejection">Why the replica cannot tell. Null if it can, or has only forgotten the changes.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.WatchReply")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record WatchReply(
+internal sealed record WatchReply(
     [property: Id(0)] IReadOnlyList<WatchedRevision> Revisions, [property: Id(1)] Revision UpTo, [property: Id(2)] Revision? CompactedTo,
     [property: Id(3)] ReadRejected? Rejection)
 {
@@ -74,8 +70,7 @@ public sealed record WatchReply(
 /// <param name="Revision">The revision.</param>
 /// <param name="Events">At least one, unless it is part of a transaction.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.WatchedRevision")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record WatchedRevision([property: Id(0)] Revision Revision, [property: Id(1)] IReadOnlyList<WatchEvent> Events)
+internal sealed record WatchedRevision([property: Id(0)] Revision Revision, [property: Id(1)] IReadOnlyList<WatchEvent> Events)
 {
     /// <summary>See <see cref="WatchFilter.TellsTransactions"/>.</summary>
     [Id(2)]

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 namespace MultiDc.Routing.Links;
 
 /// <summary>Ways to silos that need no thread of the pool.</summary>
-public sealed partial class DatacenterLinks
+internal sealed partial class DatacenterLinks
 {
     internal OwnSilos? OwnSilos { get; set; }
 

@@ -10,7 +10,7 @@ namespace MultiDc.Routing.Links;
 /// <summary>
 /// Creates and owns the connections that the options describe. A silo can add others while it runs, and remove these again.
 /// </summary>
-public sealed partial class DatacenterLinks : IDatacenterLinks, IAsyncDisposable
+internal sealed partial class DatacenterLinks : IDatacenterLinks, IAsyncDisposable
 {
     private readonly DatacenterId[] configured;
     private readonly GatewaySurroundings surroundings;

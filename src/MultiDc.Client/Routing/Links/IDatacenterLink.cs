@@ -37,7 +37,7 @@ public interface IDatacenterLink
     /// <summary>
     /// The system of the datacenter, as its silos report it. Null until they do, in a silo's own cluster, and with silos of release 0.1.0.
     /// </summary>
-    SystemDescription? System => null;
+    internal SystemDescription? System => null;
 
     /// <summary>The gateways through which this process reaches the datacenter, as in the options. Empty if there are none.</summary>
     IReadOnlyList<string> Gateways => [];

@@ -5,7 +5,7 @@ using System.Diagnostics.Metrics;
 namespace MultiDc.Routing.Links;
 
 /// <summary>What the links of this process measure, under the meter <c>MultiDc</c>.</summary>
-public sealed class LinkMetrics : IDisposable
+internal sealed class LinkMetrics : IDisposable
 {
     private readonly Meter meter;
     private readonly ConcurrentDictionary<GatewayClient, TagList> gateways = new();

@@ -9,7 +9,7 @@ internal readonly record struct FirstAttempt(ReplicaPlace Replica, ReplicaCall C
 /// Nearly every get and write is answered promptly by the first replica that it asks. So if the leader is known and a place is free, the
 /// first attempt needs neither a timer nor the state for retries. After a refusal or a delay, a <see cref="ShardRequest"/> takes it over.
 /// </summary>
-public sealed partial class ShardRouter
+internal sealed partial class ShardRouter
 {
     private readonly LateCalls lateCalls = new(options.AttemptTimeout / 4, time);
 

@@ -7,7 +7,7 @@ namespace MultiDc.Routing.Shards;
 /// With follower commits, the local follower knows a write's outcome before the leader's reply arrives. The write goes to the leader as
 /// usual, and the follower is only asked for the outcome. So a follower that fails costs neither time nor a retry.
 /// </summary>
-public sealed partial class ShardRouter
+internal sealed partial class ShardRouter
 {
     // These requests wait at the replica, so they share no calls with writes.
     private readonly Batchers outcomeBatchers = new(RetryRules.LongestCall, time, logger, metrics);

@@ -4,7 +4,7 @@ using MultiDc.Grains;
 namespace MultiDc.Routing.Shards;
 
 /// <summary>Linearizable reads by the shard's leader. If that is far, the local follower reads keys and pages instead.</summary>
-public sealed partial class ShardRouter
+internal sealed partial class ShardRouter
 {
     /// <summary>Reads one key, linearizably.</summary>
     public Task<ReadResult> ReadAsync(

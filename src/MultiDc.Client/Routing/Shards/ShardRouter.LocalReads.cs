@@ -1,7 +1,7 @@
 namespace MultiDc.Routing.Shards;
 
 /// <summary>Reads that a replica of the local datacenter serves if it can.</summary>
-public sealed partial class ShardRouter
+internal sealed partial class ShardRouter
 {
     // These reads do not show who leads. So remember separately which replica served the last one.
     private readonly FirstReplicas readers = new();

@@ -4,7 +4,7 @@ using MultiDc.Grains;
 namespace MultiDc.Routing.Shards;
 
 /// <summary>Opens sessions, either for a write that has none or as spares.</summary>
-public sealed partial class ShardRouter
+internal sealed partial class ShardRouter
 {
     private readonly SessionPools sessions = new(time, spares: 5);
 

@@ -3,7 +3,7 @@ using MultiDc.Grains;
 namespace MultiDc.Routing.Shards;
 
 /// <summary>Writes. The router may send a write several times, but the shard applies it at most once.</summary>
-public sealed partial class ShardRouter
+internal sealed partial class ShardRouter
 {
     /// <summary>Makes a write, which is applied at most once.</summary>
     /// <param name="shard">The shard that holds the key.</param>

@@ -15,7 +15,7 @@ namespace MultiDc.Routing.Shards;
 /// <param name="jitter">Returns random numbers in [0, 1), which spread the pauses between attempts.</param>
 /// <param name="logger">Logs failed attempts.</param>
 /// <param name="metrics">Counts calls, and requests that are rejected here.</param>
-public sealed partial class ShardRouter(
+internal sealed partial class ShardRouter(
     IDatacenterLinks links, ShardRouterOptions options, TimeProvider time, Func<double> jitter, ILogger<ShardRouter> logger,
     ShardRouterMetrics? metrics = null)
     : IDisposable

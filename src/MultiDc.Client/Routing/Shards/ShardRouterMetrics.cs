@@ -3,7 +3,7 @@ using System.Diagnostics.Metrics;
 namespace MultiDc.Routing.Shards;
 
 /// <summary>What the router of this process measures, under the meter <c>MultiDc</c>.</summary>
-public sealed class ShardRouterMetrics : IDisposable
+internal sealed class ShardRouterMetrics : IDisposable
 {
     private readonly Meter meter;
     private readonly Counter<long> followerAnswers;

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace MultiDc.Routing.Shards;
 
 /// <summary>The limits for finding a shard's leader, and for requests in progress.</summary>
@@ -29,8 +27,7 @@ public sealed class ShardRouterOptions
     /// <summary>
     /// Breaks session reads on purpose, to check that tests notice: reads ignore what the session has seen. Never set this. Default: false.
     /// </summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public bool UnsafeReadsWithoutSession { get; set; }
+    internal bool UnsafeReadsWithoutSession { get; set; }
 
     /// <summary>
     /// The maximum number of requests (writes and linearizable reads) that this process may have in progress on one shard. The actual

@@ -41,7 +41,7 @@ internal sealed class DemoCluster : IDisposable
             clientFiles[Administrator] = certificates.IssueForClient(Administrator, CertificateLifetime).Path;
         }
 
-        launcher.Configure([Keyspace], options.Shards, (silo, settings) => Adjust(settings["MultiDc"]!, silo.Datacenter, options));
+        launcher.Configure([Keyspace], options.Shards, (silo, settings) => Adjust(settings, silo.Datacenter, options));
     }
 
     public IReadOnlyList<SiloProcess> Datacenters => launcher.Silos;
@@ -60,9 +60,10 @@ internal sealed class DemoCluster : IDisposable
 
     public void Dispose() => launcher.Dispose();
 
-    private void Adjust(JsonNode system, string datacenter, DemoOptions options)
+    private void Adjust(JsonNode settings, string datacenter, DemoOptions options)
     {
-        system["UnsafeReadsWithoutReadIndex"] = options.Break == DemoCommand.BreakReads;
+        settings["Silo"]!["UnsafeReadsWithoutReadIndex"] = options.Break == DemoCommand.BreakReads;
+        var system = settings["MultiDc"]!;
         if (certificates is not null)
         {
             system["Tls"] = new JsonObject
