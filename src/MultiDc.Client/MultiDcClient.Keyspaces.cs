@@ -193,7 +193,7 @@ internal sealed partial class MultiDcClient
         Func<IRingGrain, Task<WriteResult>> change, bool mayRepeat, CancellationToken cancellationToken)
     {
         var deadline = new Deadline(time, options.DefaultTimeout);
-        var pause = ChangePause;
+        var backoff = new Backoff(ChangePause, LongestChangePause);
         while (true)
         {
             if (await ring.ConnectedAsync(deadline.Remaining, cancellationToken).ConfigureAwait(false) is { } notConnected)
@@ -202,6 +202,7 @@ internal sealed partial class MultiDcClient
             }
 
             var outcome = await TryChangeRingAsync(change, mayRepeat, cancellationToken).ConfigureAwait(false);
+            var pause = backoff.Next();
             if (outcome is not Rejected { Reason: RejectionReason.Unavailable } || deadline.Remaining <= pause)
             {
                 return outcome;
@@ -209,7 +210,6 @@ internal sealed partial class MultiDcClient
 
             // Silos write every attempt to their audit log.
             await Task.Delay(pause, time, cancellationToken).ConfigureAwait(false);
-            pause = 2 * pause < LongestChangePause ? 2 * pause : LongestChangePause;
         }
     }
 

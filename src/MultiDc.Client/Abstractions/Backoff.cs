@@ -1,5 +1,3 @@
-// The integration packages cannot see this assembly's internals, so each compiles its own copy.
-
 namespace MultiDc;
 
 /// <summary>Pauses that double up to a limit. A struct, because each request has one. So do not keep it in a readonly field.</summary>

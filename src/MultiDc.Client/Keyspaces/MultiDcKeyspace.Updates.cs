@@ -58,12 +58,12 @@ public sealed partial class MultiDcKeyspace
         string key, Func<KeyValueEntry?, T> update, Func<T, ReadOnlyMemory<byte>> serialize, TimeSpan? timeToLive,
         CancellationToken cancellationToken)
     {
+        var backoff = new Backoff(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(MaxPauseMilliseconds));
         for (var attempt = 0; attempt < MaxUpdateAttempts; attempt++)
         {
             if (attempt > 0)
             {
-                var pause = Random.Shared.NextDouble() * Math.Min(MaxPauseMilliseconds, Math.Pow(2, attempt - 1));
-                await Task.Delay(TimeSpan.FromMilliseconds(pause), settings.Time, cancellationToken).ConfigureAwait(true);
+                await Task.Delay(Random.Shared.NextDouble() * backoff.Next(), settings.Time, cancellationToken).ConfigureAwait(true);
             }
 
             // The function runs in the caller's context, because it may use the state of a grain. A stale read could only lose.

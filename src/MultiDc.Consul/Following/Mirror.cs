@@ -57,9 +57,10 @@ internal sealed class Mirror : ICopy
     public async Task PassAsync(ulong wanted)
     {
         var reached = WaitAsync(() => revision >= wanted, LongestSilence);
-        for (var pause = UsualLag; !reached.IsCompleted; pause *= 2)
+        var backoff = new Backoff(UsualLag, LongestSilence);
+        while (!reached.IsCompleted)
         {
-            await reached.WaitAsync(pause).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await reached.WaitAsync(backoff.Next()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             lock (gate)
             {
                 // Its outcome does not matter. If a full keyspace refuses it, the watch's own progress must do.

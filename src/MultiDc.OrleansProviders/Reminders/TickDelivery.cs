@@ -42,7 +42,8 @@ internal sealed partial class TickDelivery(TickClaims claims, OpenTicks open, Ti
 
     private async Task DeliverAsync(Claim claim, Func<Task> send)
     {
-        for (var pause = FirstPause; ; pause = pause < MaxPause ? 2 * pause : MaxPause)
+        var backoff = new Backoff(FirstPause, MaxPause);
+        while (true)
         {
             try
             {
@@ -51,7 +52,7 @@ internal sealed partial class TickDelivery(TickClaims claims, OpenTicks open, Ti
             }
             catch (Exception exception)
             {
-                if (!await PrepareRetryAsync(claim, exception, pause))
+                if (!await PrepareRetryAsync(claim, exception, backoff.Next()))
                 {
                     throw;
                 }

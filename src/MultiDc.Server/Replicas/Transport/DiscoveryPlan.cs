@@ -75,7 +75,7 @@ internal sealed class DiscoveryPlan(TimeSpan firstPause)
             var free = Array.IndexOf(slots, null);
             if (free >= 0 && !Array.Exists(slots, entry => entry?.Silo == silo))
             {
-                slots[free] = new(silo) { Pause = firstPause };
+                slots[free] = new(silo) { Backoff = new(firstPause, longestPause) };
             }
         }
     }
@@ -107,21 +107,21 @@ internal sealed class DiscoveryPlan(TimeSpan firstPause)
         var entry = slots[slot]!;
         if (entry.Phase == Phase.Connected && now - entry.ConnectedAt >= longestPause)
         {
-            entry.Pause = firstPause;
+            entry.Backoff = new(firstPause, longestPause);
         }
 
         entry.Phase = Phase.Waiting;
-        entry.DueAt = now + entry.Pause;
-        entry.Pause = entry.Pause * 2 < longestPause ? entry.Pause * 2 : longestPause;
+        entry.DueAt = now + entry.Backoff.Next();
     }
 
     private sealed class Entry(SiloGateway silo)
     {
+        // A field, because a property would return a copy.
+        public Backoff Backoff;
+
         public SiloGateway Silo => silo;
 
         public Phase Phase { get; set; }
-
-        public TimeSpan Pause { get; set; }
 
         public TimeSpan DueAt { get; set; }
 
