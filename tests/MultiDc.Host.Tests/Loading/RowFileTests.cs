@@ -5,6 +5,8 @@ namespace MultiDc.Host.Tests.Loading;
 
 public sealed class RowFileTests : IDisposable
 {
+    private const string OrSeparator = "; if the columns are split wrongly, give --separator";
+
     private readonly TemporaryFolder folder = new();
 
     public void Dispose() => folder.Dispose();
@@ -85,12 +87,12 @@ public sealed class RowFileTests : IDisposable
     [InlineData("\n , \n", "there is no header line")]
     [InlineData("id,name,id\n1,A,2", "the header has the column 'id' more than once: name each differently")]
     [InlineData("id,,name\n1,A,2", "the header has a column without a name, number 2: name it, or remove it")]
-    [InlineData("no,name\n1,A", "there is no key column 'id'; there are 'no', 'name': name one with --key")]
+    [InlineData("no,name\n1,A", "there is no key column 'id'; there are 'no', 'name': name one with --key" + OrSeparator)]
     [InlineData(
-        "\"no\",\"name\"\n\"1\",\"A\"", "there is no key column 'id'; there are 'no', 'name': name one with --key")]
+        "\"no\",\"name\"\n\"1\",\"A\"", "there is no key column 'id'; there are 'no', 'name': name one with --key" + OrSeparator)]
     [InlineData(
-        "\"no\";\"name\"\n1;A,B,C", "there is no key column 'id'; there are 'no', 'name': name one with --key")]
-    [InlineData("no~name\n1~A", "there is no key column 'id'; there is only 'no~name': name one with --key, or what separates the columns with --separator")]
+        "\"no\";\"name\"\n1;A,B,C", "there is no key column 'id'; there are 'no', 'name': name one with --key" + OrSeparator)]
+    [InlineData("no~name\n1~A", "there is no key column 'id'; there is only 'no~name': name one with --key" + OrSeparator)]
     [InlineData("ID,Id,name\n1,2,A", "the key column 'id' could be 'ID' or 'Id': name it exactly with --key")]
     [InlineData("no,name\n1,A\n2,id\n", "the first line has no key column 'id', but line 3 has: if it is the header, give --header-row 3")]
     [InlineData("id,na\"me\n1,A", "the header cannot be read: has a quote inside a field that is not quoted")]
@@ -111,7 +113,8 @@ public sealed class RowFileTests : IDisposable
     {
         var reason = Assert.Single(
             RowFile.Read(folder.File("a.csv", "\"item_id\",\"name\"\n1,A"), new() { KeyColumn = wanted }).Problems).Reason;
-        Assert.EndsWith(near is null ? "name one with --key" : $"name one with --key (did you mean {near}?)", reason);
+        var suggestion = near is null ? "" : $" (did you mean {near}?)";
+        Assert.EndsWith($"name one with --key{suggestion}{OrSeparator}", reason);
     }
 
     [Theory]

@@ -90,19 +90,60 @@ public sealed class SavedFileTests : IDisposable
                 : default);
 
     [Theory]
-    [InlineData("utf-8", true)]
-    [InlineData("utf-16", true)]
-    [InlineData("utf-16BE", true)]
-    [InlineData("utf-32", true)]
-    [InlineData("utf-16", false)]
-    [InlineData("utf-16BE", false)]
-    public void An_encoding_that_the_file_shows_needs_no_option(string encoding, bool hasMark)
+    [InlineData("utf-8")]
+    [InlineData("utf-16")]
+    [InlineData("utf-16BE")]
+    [InlineData("utf-32")]
+    [InlineData("utf-32BE")]
+    public void An_encoding_that_the_file_shows_needs_no_option(string encoding)
     {
         var written = Encoding.GetEncoding(encoding);
         foreach (var (name, clean) in new[] { ("a.csv", CleanCsv), ("a.jsonl", CleanJson) })
         {
-            AssertClean(clean, encoding, name, [.. hasMark ? written.GetPreamble() : [], .. written.GetBytes(clean)]);
+            AssertClean(clean, encoding, name, [.. written.GetPreamble(), .. written.GetBytes(clean)]);
         }
+    }
+
+    [Theory]
+    [InlineData("utf-16", "a.csv", CleanCsv)]
+    [InlineData("utf-16BE", "a.csv", CleanCsv)]
+    [InlineData("utf-16", "a.jsonl", CleanJson)]
+    public void Utf16_without_a_mark_is_refused_until_it_is_named(string encoding, string name, string clean)
+    {
+        var file = folder.File(name, Encoding.GetEncoding(encoding).GetBytes(clean));
+        var refusal = Assert.Throws<RowFileException>(() => RowFile.Read(file, new() { KeyColumn = "sku" }));
+        Assert.Contains("--encoding", refusal.Message, StringComparison.Ordinal);
+
+        Assert.Equal(Values(clean, name), Values(RowFile.Read(file, new() { KeyColumn = "sku", Encoding = TextDecoding.Find(encoding) })));
+    }
+
+    [Theory]
+    [InlineData("a.csv", "sku,name\nA-1,", "\n")]
+    [InlineData("a.jsonl", "{\"sku\":\"A-1\",\"name\":\"", "\"}\n")]
+    public void Invalid_bytes_after_a_mark_are_not_replaced(string name, string before, string after)
+    {
+        // Half of a pair.
+        var file = folder.File(name, [0xFF, 0xFE, .. Encoding.Unicode.GetBytes(before), 0x00, 0xD8, .. Encoding.Unicode.GetBytes(after)]);
+        var content = RowFile.Read(file, new() { KeyColumn = "sku" });
+        Assert.Empty(content.Rows);
+        Assert.Contains("not valid in the file's encoding", Assert.Single(content.Problems).Reason, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_single_column_keeps_characters_that_could_be_separators() =>
+        Assert.Equal(
+            ["a|1", "b|", "c|\0"],
+            RowFile.Read(folder.File("a.csv", "sku\na|1\nb|\nc|\0\n"), new() { KeyColumn = "sku" }).Rows.Select(static row => row.Key));
+
+    [Fact]
+    public void A_separator_that_is_not_detected_must_be_named()
+    {
+        // As many lines have a comma as a semicolon.
+        var file = folder.File("a.csv", "Prices, March\nsku;price\nA-1;3,50\nA-2;0,99\n");
+        var problem = Assert.Single(RowFile.Read(file, new() { KeyColumn = "sku" }).Problems);
+        Assert.Contains("--separator", problem.Reason, StringComparison.Ordinal);
+
+        Assert.Equal(["A-1", "A-2"], RowFile.Read(file, new() { KeyColumn = "sku", Delimiter = ';' }).Rows.Select(static row => row.Key));
     }
 
     [Theory]
@@ -170,7 +211,7 @@ public sealed class SavedFileTests : IDisposable
     }
 
     [Theory]
-    [InlineData(new byte[] { 0x50, 0x4B, 0x03, 0x04, 0x14 }, "save it as CSV")]
+    [InlineData(new byte[] { 0x50, 0x4B, 0x03, 0x04, 0x14, 0x00 }, "save it as CSV")]
     [InlineData(new byte[] { 0x1F, 0x8B, 0x08, 0x00 }, "gunzip -c")]
     public void What_is_no_text_is_refused_with_what_to_do(byte[] content, string remedy) =>
         Assert.Contains(

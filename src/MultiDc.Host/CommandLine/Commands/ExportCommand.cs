@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text;
 using System.Text.Unicode;
+using CsvHelper;
 using MultiDc.Client;
 using MultiDc.CommandLine.Loading;
 using MultiDc.CommandLine.Output;
@@ -17,6 +18,9 @@ internal static class ExportCommand
         key --value value' imports the table again. Keys and values that are not text are skipped, and the command then exits with code
         65. Use 'multidc backup' to keep everything.
         """;
+
+    // Quotes keep spaces and line breaks. Without the mark, Excel assumes the encoding of its locale.
+    private static readonly CsvWriterOptions CsvOptions = new() { Quoting = CsvQuoting.Always, WriteByteOrderMark = true };
 
     public static Command Create(Surroundings surroundings)
     {
@@ -40,13 +44,13 @@ internal static class ExportCommand
         var connecting = new ConnectOptions(surroundings);
         return command.Connected(surroundings, connecting, parsed => async (work, cancellationToken) =>
         {
-            using var output = new StreamWriter(surroundings.OpenOut(), new UTF8Encoding(false), 64 * 1024, leaveOpen: true);
+            var stream = surroundings.OpenOut();
             var isCsv = parsed.GetValue(format) == "csv" && !connecting.IsJson(parsed);
-            if (isCsv)
+            using var output = new StreamWriter(stream, new UTF8Encoding(false), 64 * 1024, leaveOpen: true);
+            using var csv = isCsv ? CsvWriter.Create(stream, CsvOptions, leaveOpen: true) : null;
+            if (csv is not null)
             {
-                // Without this mark, Excel takes the text for the encoding of its country.
-                await output.WriteAsync('\uFEFF').ConfigureAwait(false);
-                await output.WriteAsync(SpreadsheetText.RecordOf("key", "value")).ConfigureAwait(false);
+                WriteRecord(csv, "key", "value");
             }
 
             var leftOut = 0L;
@@ -70,9 +74,9 @@ internal static class ExportCommand
                     }
 
                     var (key, value) = (Encoding.UTF8.GetString(entry.Key.Span), Encoding.UTF8.GetString(entry.Value.Span));
-                    if (isCsv)
+                    if (csv is not null)
                     {
-                        await output.WriteAsync(SpreadsheetText.RecordOf(key, value)).ConfigureAwait(false);
+                        WriteRecord(csv, key, value);
                     }
                     else
                     {
@@ -96,6 +100,13 @@ internal static class ExportCommand
                 : throw new CommandException(
                     ExitCode.BadInputFile, $"{Counted.Of(leftOut, "key")} left out, because CSV and JSON have only text");
         });
+    }
+
+    private static void WriteRecord(CsvWriter csv, string key, string value)
+    {
+        csv.WriteField(SpreadsheetText.Protect(key));
+        csv.WriteField(SpreadsheetText.Protect(value));
+        csv.EndRecord();
     }
 
     private static async Task<IAsyncEnumerable<KeyValueEntry>> OpenAsync(

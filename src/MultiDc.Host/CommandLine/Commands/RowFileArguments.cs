@@ -16,7 +16,7 @@ internal sealed class RowFileArguments
     private readonly Option<string?> separator = new("--separator", "--delimiter")
     {
         Description =
-            "The CSV column delimiter: one character, or 'tab'. Default: a comma, semicolon, | or tab, detected from the header row.",
+            "The CSV column delimiter: one character, or 'tab'. Default: a comma, semicolon, | or tab, detected from the content.",
         HelpName = "character",
     };
 

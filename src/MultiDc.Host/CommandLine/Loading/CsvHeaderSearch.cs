@@ -4,12 +4,9 @@ using MultiDc.CommandLine.Output;
 
 namespace MultiDc.CommandLine.Loading;
 
-/// <summary>
-/// Finds the header of a CSV file by the key column, which stands in it under one separator only. So nothing is guessed from
-/// statistics, and a file that has its header on the first line under the usual separator is never read in another way.
-/// </summary>
+/// <summary>Finds the header of a CSV file: the first row that has the key column. CsvHelper detects the separator.</summary>
 /// <param name="options">How the user says that the file is written.</param>
-/// <param name="usual">The separator that files of this name have.</param>
+/// <param name="usual">The separator of a file with one column, whose header shows none.</param>
 internal sealed class CsvHeaderSearch(RowFileOptions options, char usual)
 {
     /// <summary>So much of the file is looked at, at the most.</summary>
@@ -24,8 +21,6 @@ internal sealed class CsvHeaderSearch(RowFileOptions options, char usual)
     /// <summary>As many as a spreadsheet can have.</summary>
     public const int MaxColumns = 16_384;
 
-    private static readonly char[] Separators = [',', ';', '\t', '|'];
-
     /// <summary>Whether the beginning of a file has enough lines to find the header in.</summary>
     public bool IsEnough(ReadOnlyMemory<byte> beginning) =>
         beginning.Span.CountAny((byte)'\n', (byte)'\r') > Math.Max(MaxLines, options.HeaderLine ?? 0);
@@ -37,62 +32,73 @@ internal sealed class CsvHeaderSearch(RowFileOptions options, char usual)
     {
         // The last line may go on.
         var lines = isWhole ? beginning : beginning[..(beginning.Span.LastIndexOfAny((byte)'\n', (byte)'\r') + 1)];
-        if (lines.IsEmpty)
+        if (lines.IsEmpty && !isWhole)
         {
-            return (
-                null,
-                new(
-                    1,
-                    isWhole ? "there is no header line" : $"the first line is longer than {MaxBytes} bytes: is this a CSV file?",
-                    EndsFile: true));
+            return Refuse(1, $"the first line is longer than {MaxBytes} bytes: is this a CSV file?");
         }
 
-        var tables = (options.Delimiter is { } stated ? [stated] : Separators.Prepend(usual).Distinct())
-            .Select(separator => Split(lines, separator))
-            .ToArray();
-        var found = tables.Select(table => (Table: table, At: KeyRowOf(table))).Where(static f => f.At >= 0).ToArray();
-        if (found.Length == 0)
+        RowProblem? malformed = null;
+        var above = new List<HeaderRow>();
+        using var csv = CsvReader.Create(lines, CsvRowReader.OptionsFor(options.Delimiter, options, problem => malformed ??= problem));
+        while (above.Count < Math.Max(MaxLines, options.HeaderLine ?? 0) && csv.Read())
         {
-            return (null, DescribeAbsence(tables));
-        }
-
-        // A title may be what the key column is called; the header then has more columns.
-        var (best, at) =
-            found[0] is { At: 0, Table.Separator: var first } && first == (options.Delimiter ?? usual)
-                ? found[0]
-                : found.MaxBy(static f => f.Table.Rows[f.At].Filled);
-        var row = best.Rows[at];
-        if (options.HeaderLine is null && best.Rows.Take(at).FirstOrDefault(above => above.Filled >= row.Filled) is not null)
-        {
-            return (
-                null,
-                new(
-                    best.Rows[0].Line,
-                    $"the first line has no key column '{options.KeyColumn}', but line {row.Line} has: if it is the header, give --header-row {row.Line}",
-                    EndsFile: true));
-        }
-
-        return DescribeProblem(row) is { } reason ? (null, new(row.Line, reason, EndsFile: true)) : ToHeader(row, best.Separator);
-    }
-
-    private (CsvHeader? Header, RowProblem? Problem) ToHeader(HeaderRow row, char separator) =>
-        KeyColumn.Find(row.Names, options.KeyColumn, out var problem) is var index and >= 0
-            ? (new(row.Line, separator, row.Names, index), null)
-            : (null, new(row.Line, problem, EndsFile: true));
-
-    private int KeyRowOf(Table table)
-    {
-        for (var at = 0; at < table.Rows.Count; at++)
-        {
-            if (options.HeaderLine is { } line
-                    ? table.Rows[at].Line == line && KeyColumn.IsIn(table.Rows[at].Names, options.KeyColumn)
-                    : KeyColumn.IsIn(table.Rows[at].Names, options.KeyColumn))
+            var row = ReadRow(csv);
+            if ((options.HeaderLine ?? row.Line) == row.Line && KeyColumn.IsIn(row.Names, options.KeyColumn))
             {
-                return at;
+                return Accept(row, above, csv.FieldCount == 1 ? options.Delimiter ?? usual : csv.Separator);
+            }
+
+            if (row.Filled > 0)
+            {
+                above.Add(row);
             }
         }
 
-        return -1;
+        return DescribeAbsence(above, malformed);
+    }
+
+    private (CsvHeader?, RowProblem?) Accept(HeaderRow row, List<HeaderRow> above, char separator)
+    {
+        // A title has fewer columns than the header. Otherwise the key column's name may only be a value.
+        if (options.HeaderLine is null && above.Any(title => title.Filled >= row.Filled))
+        {
+            return Refuse(
+                above[0].Line,
+                $"the first line has no key column '{options.KeyColumn}', but line {row.Line} has: "
+                + $"if it is the header, give --header-row {row.Line}");
+        }
+
+        if (DescribeProblem(row) is { } reason)
+        {
+            return Refuse(row.Line, reason);
+        }
+
+        var index = KeyColumn.Find(row.Names, options.KeyColumn, out var problem);
+        return index < 0 ? Refuse(row.Line, problem) : (new(row.Line, separator, row.Names, index), null);
+    }
+
+    private (CsvHeader?, RowProblem?) DescribeAbsence(List<HeaderRow> rows, RowProblem? malformed)
+    {
+        var header = rows.Find(row => (options.HeaderLine ?? row.Line) == row.Line);
+        if (header is null && options.HeaderLine is { } line)
+        {
+            return Refuse(line, $"no row begins on line {line}, which --header-row names");
+        }
+
+        if (malformed is not null && (header is null || malformed.LineNumber < header.Line))
+        {
+            return Refuse(malformed.LineNumber, $"the header cannot be read: {malformed.Reason}");
+        }
+
+        if (header is null)
+        {
+            return Refuse(1, "there is no header line");
+        }
+
+        var columns = KeyColumn.DescribeAll(header.Names, options.KeyColumn);
+        var separator = options.Delimiter is null ? "; if the columns are split wrongly, give --separator" : "";
+        return Refuse(
+            header.Line, header.Problem ?? $"there is no key column {Shown.Quoted(options.KeyColumn)}; there {columns}{separator}");
     }
 
     private static string? DescribeProblem(HeaderRow row)
@@ -106,83 +112,22 @@ internal sealed class CsvHeaderSearch(RowFileOptions options, char usual)
                 : null);
     }
 
-    private RowProblem DescribeAbsence(Table[] tables)
+    private static HeaderRow ReadRow(CsvReader csv)
     {
-        // Rows of separators only have no content. Else what makes the most columns is most likely what was meant. A header with quotes is
-        // malformed under every separator but its own.
-        var table = tables.FirstOrDefault(static t => t is { Rows.Count: 0, Malformed: null })
-            ?? tables.OrderBy(static t => t.BeginsMalformed ? 1 : 0).ThenByDescending(static t => t.Rows is [var top, ..] ? top.Filled : 0)
-                .First();
-        if (options.HeaderLine is { } line && table.Rows.All(row => row.Line != line))
+        if (csv.FieldCount > MaxColumns)
         {
-            return new(line, $"no row begins on line {line}, which --header-row names", EndsFile: true);
+            return new(csv.LineNumber, [], csv.FieldCount, $"there are {csv.FieldCount} columns; at most {MaxColumns} are allowed");
         }
 
-        if ((
-                options.HeaderLine is { } wanted ? table.Rows.First(row => row.Line == wanted)
-                : table.Rows is [var first, ..] ? first
-                : null)
-            is not { } header)
-        {
-            return table.Malformed is { } malformed
-                ? malformed with
-                {
-                    Reason = $"the header cannot be read: {malformed.Reason}",
-                    EndsFile = true,
-                }
-                : new(1, "there is no header line", EndsFile: true);
-        }
-
-        if (table.Malformed is { } above && above.LineNumber < header.Line)
-        {
-            return above with { Reason = $"the header cannot be read: {above.Reason}", EndsFile = true };
-        }
-
-        return new(
-            header.Line,
-            header.Problem
-                ?? $"there is no key column {Shown.Quoted(options.KeyColumn)}; there {KeyColumn.DescribeAll(header.Names, options.KeyColumn)}"
-                    + (header.Names.Count == 1 && options.Delimiter is null ? ", or what separates the columns with --separator" : ""),
-            EndsFile: true);
+        var names = Enumerable.Range(0, csv.FieldCount).Select(csv.GetString).ToArray();
+        var filled = names.Count(static name => !string.IsNullOrWhiteSpace(name));
+        var named = Array.FindLastIndex(names, static name => !string.IsNullOrWhiteSpace(name)) + 1;
+        var problem = Utf8.IsValid(csv.RawRecord) ? null : $"the header {RowRules.DescribeNotUtf8(csv.RawRecord)}";
+        return new(csv.LineNumber, names[..named], filled, problem);
     }
 
-    private Table Split(ReadOnlyMemory<byte> lines, char separator)
-    {
-        var rows = new List<HeaderRow>();
-        RowProblem? malformed = null;
-        using var csv = CsvReader.Create(lines, CsvRowReader.OptionsFor(separator, options, problem => malformed ??= problem));
-        while (rows.Count < Math.Max(MaxLines, options.HeaderLine ?? 0) && csv.Read())
-        {
-            if (csv.FieldCount > MaxColumns)
-            {
-                rows.Add(new(csv.LineNumber, [], csv.FieldCount, $"there are {csv.FieldCount} columns; at most {MaxColumns} are allowed"));
-                continue;
-            }
-
-            var names = Enumerable.Range(0, csv.FieldCount).Select(csv.GetString).ToArray();
-            var filled = names.Count(static name => !string.IsNullOrWhiteSpace(name));
-            if (filled > 0)
-            {
-                var named = Array.FindLastIndex(names, static name => !string.IsNullOrWhiteSpace(name)) + 1;
-                rows.Add(
-                    new(
-                        csv.LineNumber,
-                        names[..named],
-                        filled,
-                        Utf8.IsValid(csv.RawRecord) ? null : $"the header {RowRules.DescribeNotUtf8(csv.RawRecord)}"));
-            }
-        }
-
-        return new(separator, rows, malformed);
-    }
+    private static (CsvHeader?, RowProblem?) Refuse(long line, string reason) => (null, new(line, reason, EndsFile: true));
 
     /// <summary>A row that may be the header.</summary>
     private sealed record HeaderRow(long Line, IReadOnlyList<string> Names, int Filled, string? Problem);
-
-    /// <summary>The beginning of the file under one separator; rows without any content are left out.</summary>
-    private sealed record Table(char Separator, IReadOnlyList<HeaderRow> Rows, RowProblem? Malformed)
-    {
-        /// <summary>True if the first problem comes before the first row.</summary>
-        public bool BeginsMalformed => Malformed is { } problem && (Rows.Count == 0 || problem.LineNumber < Rows[0].Line);
-    }
 }

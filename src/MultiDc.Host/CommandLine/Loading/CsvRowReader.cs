@@ -50,8 +50,8 @@ internal static class CsvRowReader
         }
     }
 
-    /// <summary>How the header and the rows are read alike.</summary>
-    public static CsvReaderOptions OptionsFor(char separator, RowFileOptions options, Action<RowProblem> onMalformed) =>
+    /// <summary>How the header and the rows are read alike. Without a separator, the reader detects one.</summary>
+    public static CsvReaderOptions OptionsFor(char? separator, RowFileOptions options, Action<RowProblem> onMalformed) =>
         new()
         {
             Separator = separator,

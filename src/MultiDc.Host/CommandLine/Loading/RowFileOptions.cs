@@ -27,7 +27,7 @@ internal sealed record RowFileOptions
     /// <summary>The format; null: by the file's extension, else by its content.</summary>
     public RowFormat? Format { get; init; }
 
-    /// <summary>What separates the columns of a CSV file, an ASCII character; null: what the header with the key column has.</summary>
+    /// <summary>What separates the columns of a CSV file, an ASCII character; null: detected from the first lines.</summary>
     public char? Delimiter { get; init; }
 
     /// <summary>The encoding of a file without a byte-order mark; null: UTF-8.</summary>

@@ -14,9 +14,6 @@ internal static class SpreadsheetText
     // Some spreadsheets ignore tabs and line breaks before a formula, and take the wide forms of the characters too.
     private static readonly SearchValues<char> Beginnings = SearchValues.Create("=+-@\t\r\n\uFF1D\uFF0B\uFF0D\uFF20");
 
-    /// <summary>A line of a CSV file. All columns are in quotes, so that their spaces and line breaks stay.</summary>
-    public static string RecordOf(string key, string value) => $"{FieldOf(key)},{FieldOf(value)}\r\n";
-
     /// <summary>Adds an apostrophe if the text would be a formula, or looks as if it had got one.</summary>
     public static string Protect(string text) => NeedsMark(text) ? Mark + text : text;
 
@@ -32,6 +29,4 @@ internal static class SpreadsheetText
         var begun = text.AsSpan().TrimStart(Mark);
         return !begun.IsEmpty && Beginnings.Contains(begun[0]);
     }
-
-    private static string FieldOf(string text) => $"\"{Protect(text).Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
 }

@@ -2,49 +2,20 @@ using System.Text;
 
 namespace MultiDc.CommandLine.Loading;
 
-/// <summary>
-/// Makes UTF-8 of a file's bytes: by its byte-order mark, else by the encoding that the user names, else by what only UTF-16 looks
-/// like.
-/// </summary>
+/// <summary>Converts a file to UTF-8. A byte that is invalid in the file's encoding is an error, and is never replaced.</summary>
 internal static class TextDecoding
 {
     private const int LookedAtBytes = 4096;
 
-    private static readonly (byte[] Mark, string Encoding)[] Marks =
-    [
-        ([0xEF, 0xBB, 0xBF], "utf-8"),
-        ([0xFF, 0xFE, 0x00, 0x00], "utf-32"),
-        ([0x00, 0x00, 0xFE, 0xFF], "utf-32BE"),
-        ([0xFF, 0xFE], "utf-16"),
-        ([0xFE, 0xFF], "utf-16BE"),
-    ];
+    static TextDecoding() => Encoding.RegisterProvider(CodePagesEncodingProvider.Instance);
 
-    private static readonly (byte[] Beginning, string What)[] NoText =
-    [
-        ([0x50, 0x4B, 0x03, 0x04], "is a workbook or another zip archive, not text: save it as CSV (UTF-8), or unpack it"),
-        ([0xD0, 0xCF, 0x11, 0xE0], "is a workbook of an early Excel, not text: save it as CSV (UTF-8)"),
-        ([0x1F, 0x8B], "is compressed with gzip: unpack it first, as in 'gunzip -c FILE | multidc load - --key COLUMN'"),
-        ([0x28, 0xB5, 0x2F, 0xFD], "is compressed with zstd: unpack it first, as in 'zstdcat FILE | multidc load - --key COLUMN'"),
-        ([0x50, 0x41, 0x52, 0x31], "is a Parquet file, not text: export it as CSV or JSON lines"),
-    ];
-
-    /// <summary>
-    /// An encoding by its name or number, <c>windows-1252</c>, <c>cp1252</c> or <c>1252</c>; null: there is none. It refuses bytes that
-    /// mean nothing in it.
-    /// </summary>
+    /// <summary>An encoding by its name or number, such as <c>windows-1252</c>, <c>cp1252</c> or <c>1252</c>. Null if unknown.</summary>
     public static Encoding? Find(string name)
     {
         var number = name.StartsWith("cp", StringComparison.OrdinalIgnoreCase) ? name[2..] : name;
         try
         {
-            return int.TryParse(number, out var codePage)
-                ? CodePagesEncodingProvider.Instance.GetEncoding(
-                    codePage,
-                    EncoderFallback.ExceptionFallback,
-                    DecoderFallback.ExceptionFallback
-                ) ?? Encoding.GetEncoding(codePage, EncoderFallback.ExceptionFallback, DecoderFallback.ExceptionFallback)
-                : CodePagesEncodingProvider.Instance.GetEncoding(name, EncoderFallback.ExceptionFallback, DecoderFallback.ExceptionFallback)
-                    ?? Encoding.GetEncoding(name, EncoderFallback.ExceptionFallback, DecoderFallback.ExceptionFallback);
+            return Strict(int.TryParse(number, out var codePage) ? codePage : Encoding.GetEncoding(name).CodePage);
         }
         catch (Exception exception) when (exception is ArgumentException or NotSupportedException)
         {
@@ -54,42 +25,44 @@ internal static class TextDecoding
 
     /// <summary>Converts a text file to UTF-8 without a byte order mark.</summary>
     /// <param name="raw">The file from its beginning.</param>
-    /// <param name="stated">What the user says; a mark in the file knows better.</param>
-    /// <exception cref="RowFileException">This is no text.</exception>
+    /// <param name="stated">The encoding of a file without a mark. Null: UTF-8.</param>
+    /// <exception cref="RowFileException">The file is not text.</exception>
     public static PeekableStream Decode(PeekableStream raw, Encoding? stated)
     {
-        var beginning = raw.Peek(LookedAtBytes, static seen => seen.Length >= 4).Span;
-        foreach (var (magic, what) in NoText)
+        var encoding = ReadMark(raw) ?? stated ?? Encoding.UTF8;
+
+        // UTF-8 is validated row by row, so that a bad byte costs only its line.
+        var text = encoding.CodePage == Encoding.UTF8.CodePage
+            ? raw
+            : new(Encoding.CreateTranscodingStream(raw, encoding, Encoding.UTF8, leaveOpen: true));
+
+        // A value may contain a zero byte, but a header or a line of JSON never does.
+        var beginning = text.Peek(LookedAtBytes, static seen => seen.Length >= 4).Span.TrimStart("\r\n"u8);
+        if (beginning.IndexOfAny("\0\r\n"u8) is >= 0 and var first && beginning[first] == 0)
         {
-            if (beginning.StartsWith(magic))
-            {
-                throw new RowFileException(what);
-            }
+            throw new RowFileException(
+                $"is not {encoding.WebName} text: name its encoding with --encoding, such as utf-16. If it is a workbook, save it as CSV. "
+                + "If it is an archive, unpack it, as in 'gunzip -c FILE | multidc load - --key COLUMN'");
         }
 
-        foreach (var (mark, name) in Marks)
-        {
-            if (beginning.StartsWith(mark))
-            {
-                raw.Skip(mark.Length);
-                return Transcode(raw, Find(name)!);
-            }
-        }
-
-        return Transcode(raw, stated ?? Find(Unmarked(beginning))!);
+        return text;
     }
 
-    // The first character of a table or of JSON is ASCII, and no other encoding has a zero beside it.
-    private static string Unmarked(ReadOnlySpan<byte> beginning) =>
-        beginning switch
+    // StreamReader only identifies the encoding. After a mark, it replaces invalid bytes, and so does CsvReader.
+    private static Encoding? ReadMark(PeekableStream raw)
+    {
+        var unmarked = Encoding.Latin1;
+        using var reader = new StreamReader(new MemoryStream(raw.Peek(4).ToArray()), unmarked, detectEncodingFromByteOrderMarks: true);
+        _ = reader.Peek();
+        if (reader.CurrentEncoding.Equals(unmarked))
         {
-            [not 0, 0, not 0, 0, ..] => "utf-16",
-            [0, not 0, 0, not 0, ..] => "utf-16BE",
-            _ => "utf-8",
-        };
+            return null;
+        }
 
-    private static PeekableStream Transcode(PeekableStream raw, Encoding encoding) =>
-        encoding.CodePage == Encoding.UTF8.CodePage
-            ? raw
-            : new(Encoding.CreateTranscodingStream(raw, encoding, new UTF8Encoding(false), leaveOpen: true));
+        raw.Skip(reader.CurrentEncoding.Preamble.Length);
+        return Strict(reader.CurrentEncoding.CodePage);
+    }
+
+    private static Encoding Strict(int codePage) =>
+        Encoding.GetEncoding(codePage, EncoderFallback.ExceptionFallback, DecoderFallback.ExceptionFallback);
 }
