@@ -154,6 +154,9 @@ public sealed partial class MultiDcTestCluster : IAsyncDisposable
         options.FoundingDelay = TimeSpan.Zero;
         options.ReplaceLostStores = Options.ReplaceLostStores;
         options.ElectionTimeoutTicks = (int)(Options.ElectionTimeout / options.TickInterval);
+
+        // A busy test machine makes silos look degraded, and their leaders would move in the middle of a test.
+        options.AvoidDegradedSilos = false;
         Certificates?.ConfigureSilo(options);
         Options.ConfigureSiloOptions?.Invoke(options);
     }

@@ -43,6 +43,7 @@ internal sealed class SiloProcesses(params string[] datacenters) : IAsyncDisposa
                 : $"MultiDc:Datacenters:{i}:Gateways:0=127.0.0.1:{ports[name].Gateway}"),
             $"MultiDc:Datacenter={datacenter}", $"MultiDc:SiloKey={Key}", "MultiDc:FoundingDelay=00:00:00",
             "MultiDc:TickInterval=00:00:00.050", "MultiDc:Access:Mode=Enforce", "MultiDc:Access:Administrators:0=admin",
+            "MultiDc:AvoidDegradedSilos=false",
             $"MultiDc:Tls:CaFile={certificates.CaFile}", $"MultiDc:Tls:CertificateFile={certificates.OfSilos(datacenter)}", .. more,
         ];
         var clock = folder.File($"{datacenter}.clock");

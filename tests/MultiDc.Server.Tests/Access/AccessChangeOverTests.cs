@@ -1,4 +1,3 @@
-using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Access;
 using MultiDc.Client;
 using MultiDc.Server.Access;
@@ -25,12 +24,7 @@ public sealed class AccessChangeOverTests(AccessCluster shared, ITestOutputHelpe
         using var stopping = new CancellationTokenSource();
         var writing = WriteAsync(shared.ClientOf(cluster, role.User), stopping);
         await RestartAllAsync(cluster, AccessMode.Report);
-        Assert.Null((await AccessCluster.RightsOf(cluster).GrantAsync(role)).Failure);
-        await cluster.WaitAsync(
-            "the silos know the role",
-            () => Task.FromResult(cluster.Silos.All(
-                silo => silo.Services.GetRequiredService<AccessKeeper>().Policy.Record.Roles.Contains(role))),
-            static all => all, static _ => "not all do");
+        await AccessCluster.GrantAsync(cluster, role);
         await RestartAllAsync(cluster, AccessMode.Enforce);
         Assert.Equal(RejectionReason.AccessDenied, Assert.IsType<Rejected>(
             await shared.ClientOf(cluster, role.User).PutAsync("default", "us/1", "1")).Reason);

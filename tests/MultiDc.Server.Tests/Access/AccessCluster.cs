@@ -81,6 +81,24 @@ public sealed class AccessCluster : IAsyncLifetime
     internal static IAccessGrain RightsOf(MultiDcTestCluster cluster) => new TicketedAccess(
         cluster.Grains.GetGrain<IAccessGrain>("any"), cluster.ClientServices.GetRequiredService<ITicketSource>());
 
+    /// <summary>Grants roles, and waits until all silos know them. Each silo learns of a grant at its own time.</summary>
+    internal static async Task GrantAsync(MultiDcTestCluster cluster, params AccessRole[] roles)
+    {
+        foreach (var role in roles)
+        {
+            Assert.Null((await RightsOf(cluster).GrantAsync(role)).Failure);
+        }
+
+        await WaitUntilGrantedAsync(cluster, roles);
+    }
+
+    /// <summary>Returns when all running silos know the roles.</summary>
+    internal static Task WaitUntilGrantedAsync(MultiDcTestCluster cluster, params AccessRole[] roles) => cluster.WaitAsync(
+        "all silos know the roles",
+        () => Task.FromResult(cluster.Silos.Count(
+            silo => silo.IsUp && !roles.All(silo.Services.GetRequiredService<AccessKeeper>().Policy.Record.Roles.Contains))),
+        static missing => missing == 0, static missing => $"{missing} do not");
+
     /// <summary>The grain for tokens, as an HTTP API gets it from its client.</summary>
     internal static ITokenGrain TokensOf(IMultiDcClient client) =>
         client.Links is { } links && links.TryGetLink(links.Local, out var link)

@@ -369,11 +369,7 @@ public sealed class AccessClusterTests(AccessCluster shared)
         await Assert.ThrowsAsync<UnauthorizedAccessException>(async () => await replica.DeactivateOnIdle());
     }
 
-    private async Task GrantAsync(AccessRole role)
-    {
-        Assert.Null((await AccessCluster.RightsOf(Cluster).GrantAsync(role)).Failure);
-        await KnowAsync(policy => policy.Record.Roles.Contains(role));
-    }
+    private Task GrantAsync(AccessRole role) => AccessCluster.GrantAsync(Cluster, role);
 
     private Task KnowAsync(Predicate<AccessPolicy> what) => Cluster.WaitAsync(
         "all silos know it",

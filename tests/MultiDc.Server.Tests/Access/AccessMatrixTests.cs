@@ -129,18 +129,7 @@ public sealed class AccessMatrixTests(AccessCluster shared, ITestOutputHelper ou
     public async Task Every_method_serves_those_who_have_the_right_and_nobody_else()
     {
         var cluster = shared.Cluster;
-        AccessRole[] roles = [.. Users.Select(static user => user.Role).OfType<AccessRole>()];
-        foreach (var role in roles)
-        {
-            Assert.Null((await AccessCluster.RightsOf(cluster).GrantAsync(role)).Failure);
-        }
-
-        // Other tests leave their own roles in the shared cluster, so a count of all roles would be reached too early.
-        await cluster.WaitAsync(
-            "all silos know the roles",
-            () => Task.FromResult(cluster.Silos.Select(static silo => silo.Services.GetService(typeof(AccessKeeper)) as AccessKeeper)
-                .Select(keeper => roles.Count(keeper!.Policy.Record.Roles.Contains)).Min()),
-            known => known == roles.Length, static known => $"one knows {known}");
+        await AccessCluster.GrantAsync(cluster, [.. Users.Select(static user => user.Role).OfType<AccessRole>()]);
 
         var wrong = new List<string>();
         foreach (var (door, method) in Doors())

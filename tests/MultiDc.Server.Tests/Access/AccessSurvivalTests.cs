@@ -24,8 +24,7 @@ public sealed class AccessSurvivalTests(AccessCluster shared)
     {
         await using var cluster = await shared.StartAsync(AccessMode.Enforce, ["dc1", "dc2", "dc3"], silosPerDatacenter: 1);
         await cluster.WaitUntilAllRunAsync();
-        Assert.Null((await AccessCluster.RightsOf(cluster).GrantAsync(Role)).Failure);
-        await KnowAsync(Role);
+        await AccessCluster.GrantAsync(cluster, Role);
 
         await cluster.Silo("dc1/silo-1").CrashAsync();
         var client = cluster.Clients[new("dc2")];
@@ -35,7 +34,7 @@ public sealed class AccessSurvivalTests(AccessCluster shared)
         var more = Role with { User = "clerk" };
         await cluster.WaitAsync(
             "rights change", () => rights.GrantAsync(more), static one => one.Failure is null, static one => $"{one.Failure}");
-        await KnowAsync(more);
+        await AccessCluster.WaitUntilGrantedAsync(cluster, more);
         Assert.Equal("seller", (await LogInAsync("seller")).Name);
 
         var hash = new byte[32];
@@ -75,12 +74,6 @@ public sealed class AccessSurvivalTests(AccessCluster shared)
 
         // The token may have been revoked meanwhile. So the silo first tries to read the ring's shard, and tells visitors to wait.
         Assert.False(tokens.IsReady);
-
-        Task KnowAsync(AccessRole role) => cluster.WaitAsync(
-            "the silos know the role",
-            () => Task.FromResult(cluster.Silos.Where(static silo => silo.IsUp).All(
-                silo => silo.Services.GetRequiredService<AccessKeeper>().Policy.Record.Roles.Contains(role))),
-            static all => all, static _ => "not all do");
 
         async Task<Ticket> LogInAsync(string user)
         {

@@ -171,14 +171,5 @@ public sealed class BundleAccessTests(AccessCluster shared)
 
     private static ReadRequest Read(string key) => new(Encoding.UTF8.GetBytes(key), Patience);
 
-    private async Task GrantAsync()
-    {
-        var role = new AccessRole(User, Keyspace, "eu/", AccessRight.Write);
-        Assert.Null((await AccessCluster.RightsOf(Cluster).GrantAsync(role)).Failure);
-        await Cluster.WaitAsync(
-            "all silos know it",
-            () => Task.FromResult(Cluster.Silos.All(
-                silo => silo.Services.GetRequiredService<AccessKeeper>().Policy.Record.Roles.Contains(role))),
-            static all => all, static _ => "not all do");
-    }
+    private Task GrantAsync() => AccessCluster.GrantAsync(Cluster, new AccessRole(User, Keyspace, "eu/", AccessRight.Write));
 }

@@ -25,7 +25,7 @@ public sealed class TokenClusterTests(AccessCluster shared)
     public async Task A_token_proves_its_user_in_all_silos_until_it_is_revoked()
     {
         var role = new AccessRole("patroni", "default", "kv/", AccessRight.Write);
-        Assert.Null((await AccessCluster.RightsOf(Cluster).GrantAsync(role)).Failure);
+        await AccessCluster.GrantAsync(Cluster, role);
         Assert.Equal(new(null, true), await AsRoot.CreateTokenAsync(id, "patroni", hash));
         Assert.Equal(new(null, false), await AsRoot.CreateTokenAsync(id, "patroni", hash));
         Assert.Equal("patroni", Assert.Single((await AsRoot.GetTokensAsync()).Tokens, one => one.Id == id).User);

@@ -1,4 +1,3 @@
-using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Access;
 using MultiDc.Client;
 using MultiDc.Grains;
@@ -22,15 +21,7 @@ public sealed class TransactionAccessTests(AccessCluster shared)
     {
         var cluster = shared.Cluster;
         await cluster.CreateKeyspaceAsync(KeyspaceDescriptor.OfRanges(Keyspace, ["eu/m"u8.ToArray()]) with { HasTransactions = true });
-        foreach (var role in (AccessRole[])[new(User, Keyspace, "eu/", AccessRight.Write), new(User, Keyspace, "", AccessRight.Read)])
-        {
-            Assert.Null((await AccessCluster.RightsOf(cluster).GrantAsync(role)).Failure);
-            await cluster.WaitAsync(
-                "all silos know it",
-                () => Task.FromResult(cluster.Silos.All(
-                    silo => silo.Services.GetRequiredService<AccessKeeper>().Policy.Record.Roles.Contains(role))),
-                static all => all, static _ => "not all do");
-        }
+        await AccessCluster.GrantAsync(cluster, new(User, Keyspace, "eu/", AccessRight.Write), new(User, Keyspace, "", AccessRight.Read));
 
         var client = shared.ClientOf(cluster, User);
         Assert.IsType<AppliedBatch>(await client.BatchAsync(Keyspace, [When.Absent("us/a")], [Do.Add("eu/a", 1), Do.Add("eu/z", 1)]));

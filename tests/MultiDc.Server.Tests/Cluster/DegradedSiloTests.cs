@@ -18,6 +18,7 @@ public sealed class DegradedSiloTests
             ShardCount = 4,
             ConfigureSiloOptions = static options =>
             {
+                options.AvoidDegradedSilos = true;
                 options.QuiesceAfterTicks = 200;
                 options.PreferredLeaderDatacenters.Add("dc1");
             },

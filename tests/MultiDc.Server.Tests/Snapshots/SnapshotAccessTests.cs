@@ -1,4 +1,3 @@
-using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Access;
 using MultiDc.Client;
 using MultiDc.Ring;
@@ -24,12 +23,7 @@ public sealed class SnapshotAccessTests(AccessCluster shared)
         try
         {
             var role = new AccessRole(User, Keyspace, "eu/", AccessRight.Read);
-            Assert.Null((await AccessCluster.RightsOf(cluster).GrantAsync(role)).Failure);
-            await cluster.WaitAsync(
-                "all silos know the role",
-                () => Task.FromResult(cluster.Silos.All(
-                    silo => silo.Services.GetRequiredService<AccessKeeper>().Policy.Record.Roles.Contains(role))),
-                static all => all, static _ => "not all do");
+            await AccessCluster.GrantAsync(cluster, role);
             await CheckAsync(cluster, shared.ClientOf(cluster, User));
         }
         finally
