@@ -8,7 +8,7 @@
 #                              the quick and slow tests that match a filter of "dotnet test", such as LeaseTests.
 #                              It can be combined with names of projects, --checks, --group and --long
 # The following take their seeds from the commit hash. As root on Debian, they install what the tests need:
-#   tests/run.sh --ci          the gate, then the groups in rotating order. No group starts after 55 minutes
+#   tests/run.sh --ci          the gate, then the groups in rotating order. No group starts after 33 minutes
 #   tests/run.sh --gate        the linters, the checks, and then all quick and slow tests that are in no group
 #   tests/run.sh --group NAME  one group. More names may follow
 #   tests/run.sh --all         the gate and all groups

@@ -10,7 +10,7 @@ if [ "${CI:-}" = true ] && [ "${TEST_PART:-}" = gate ]; then options=(-p:EmbedCo
 [ -d "$packages" ] || "$here/../../infra/pack.sh" "$packages" "${options[@]}"
 
 # Without npm, the tests of the console say why they are skipped.
-if [[ ${TEST_PART:-gate} =~ ^(gate|integrations)$ ]] && command -v npm >/dev/null; then "$here/Console/install.sh"; fi
+if [ "${TEST_PART:-integrations}" = integrations ] && command -v npm >/dev/null; then "$here/Console/install.sh"; fi
 
 # SiteTests needs docfx.
 if [ "${TEST_PART:-integrations}" = integrations ]; then dotnet tool restore --tool-manifest "$here/../../infra/site/dotnet-tools.json"; fi

@@ -4,6 +4,7 @@ using MultiDc.Testing.Postgres;
 namespace MultiDc.Storage.Postgres.Tests;
 
 /// <summary>Lost connections, a full database, damaged records.</summary>
+[Trait("Group", "faults")]
 public sealed class FaultTests : IAsyncLifetime
 {
     private PostgresServer server = null!;

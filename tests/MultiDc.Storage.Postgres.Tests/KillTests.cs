@@ -1,6 +1,7 @@
 namespace MultiDc.Storage.Postgres.Tests;
 
 // In long form: dotnet exec MultiDc.Storage.Postgres.Tests.dll kill-process 50, and kill-server 50.
+[Trait("Group", "faults")]
 public sealed class KillTests
 {
     [Fact]

@@ -5,6 +5,7 @@ using MultiDc.Testing.Postgres;
 namespace MultiDc.Storage.Postgres.Tests;
 
 /// <summary>A real synchronous standby that goes away: nothing may count as written that it does not have.</summary>
+[Trait("Group", "faults")]
 public sealed class StandbyTests(ServerWithStandby pair) : IClassFixture<ServerWithStandby>, IAsyncLifetime
 {
     private readonly PostgresServer server = pair.Server;

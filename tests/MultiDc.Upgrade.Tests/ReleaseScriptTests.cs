@@ -1,6 +1,7 @@
 namespace MultiDc.Upgrade.Tests;
 
 /// <summary>Runs <c>infra/release.sh</c> in a small scratch repository, whose API has changed again since the commit to release.</summary>
+[Trait("Group", "scripts")]
 public sealed class ReleaseScriptTests : IDisposable
 {
     private const string Releases = "tests/MultiDc.Upgrade.Tests/releases.txt";

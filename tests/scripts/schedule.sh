@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 # Decides which seeds and groups a run uses. Both follow from the commit hash, so that a failed run can be repeated.
 
-# CI has 90 minutes. A group that starts before this limit finishes in time even on a slow machine.
-readonly ci_start_limit_minutes=55
+# CI should end within 45 minutes, and a group takes about eight.
+readonly ci_start_limit_minutes=33
 
 all_groups() { cat tests/scripts/groups.txt; }
 

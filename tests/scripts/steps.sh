@@ -211,7 +211,7 @@ run_tuned_jobs() {
         # Their processes end before the optimized code has paid for that. So they never count.
         EndToEnd.* | Upgrade.* | ConsulClients.* | Host.slow) export DOTNET_TC_CallCountingDelayMs=1000000 ;;
         # By default .NET does not count while new methods keep appearing, and in tests they always do.
-        Server.slow) export DOTNET_TC_CallCountingDelayMs=0 DOTNET_TC_CallCountThreshold=800 ;;
+        Server.slow | Server.faults) export DOTNET_TC_CallCountingDelayMs=0 DOTNET_TC_CallCountThreshold=800 ;;
         *) export DOTNET_TC_CallCountingDelayMs=0 DOTNET_TC_CallCountThreshold=4000 ;;
     esac
     run_jobs "$@"
@@ -262,6 +262,7 @@ run_job() {
     count=$(grep -sc '<UnitTestResult ' "$output.trx") || outcome='FAILED: it ran no test'
     read -r wall user system <<<"${times##*$'\n'}"
     printf '%-28s %5d tests %5d s, processor %4d s  %s\n' "$1" "${count:-0}" "$wall" $((user + system)) "$outcome"
+    echo "$1 ${count:-0} $wall $((user + system))" >>"$TEST_RESULTS/times.txt"
     if [ "$outcome" = passed ]; then
         forget_failure "$1"
         return
@@ -288,6 +289,12 @@ keep_failure() {
     find "$TEST_RESULTS" -maxdepth 1 -type f -exec cp {} "$TEST_RESULTS/last-failure" \;
 }
 
+# The longest job comes first. Jobs run side by side, so their elapsed times add up to more than that of the run.
+print_job_times() {
+    printf '%-32s %6s %11s %13s\n' job tests 'elapsed (s)' 'processor (s)'
+    sort -k 3,3nr "$TEST_RESULTS/times.txt" | awk '{ printf "%-32s %6d %11d %13d\n", $1, $2, $3, $4 }'
+}
+
 # CI may keep only the end of the output, so there the logs of failed jobs are printed again.
 report() {
     local log
@@ -297,5 +304,6 @@ report() {
         if is_ci; then cat "$log"; fi
     done
     compgen -G "$TEST_RESULTS/*.trx" >/dev/null || { echo "no test has run"; return 1; }
+    print_job_times
     awk -v allowedSkips="$(! is_ci || echo tests/scripts/allowed-skips.txt)" -f tests/scripts/report.awk "$TEST_RESULTS"/*.trx
 }

@@ -9,6 +9,7 @@ namespace MultiDc.EndToEnd.Tests.Console;
 /// <summary>
 /// Chromium looks at the console of a playground. The scripts beside this file do the steps, and print how long they took.
 /// </summary>
+[Trait("Group", "integrations")]
 public sealed class ConsoleTests(SharedPlayground shared, ITestOutputHelper output) : IClassFixture<SharedPlayground>
 {
     [BrowserFact]
@@ -18,15 +19,12 @@ public sealed class ConsoleTests(SharedPlayground shared, ITestOutputHelper outp
     public Task The_sample_grain_continues_in_another_cluster_when_its_datacenter_is_killed() => LookAsync("failover.mjs");
 
     [BrowserFact]
-    [Trait("Group", "integrations")]
     public Task A_pause_that_nobody_has_watched_is_there_afterwards_with_its_true_times() => LookAsync("pause.mjs");
 
     [BrowserFact]
-    [Trait("Group", "integrations")]
     public Task A_slow_disk_is_named_by_the_page_by_doctor_and_by_the_metrics() => LookAsync("slow-disk.mjs");
 
     [BrowserFact]
-    [Trait("Group", "integrations")]
     public async Task Every_screen_is_accessible_and_shows_markup_as_text()
     {
         const string Markup = """<img src=x onerror="document.body.dataset.ran=1" class=planted><b class=planted>""";

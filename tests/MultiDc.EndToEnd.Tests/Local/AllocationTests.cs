@@ -8,6 +8,7 @@ namespace MultiDc.EndToEnd.Tests.Local;
 /// allocated per operation hardly depends on how fast the machine is, but on how many operations travel together, hence on the number of clients.
 /// </summary>
 [Collection(SmallSystemTests.Name)]
+[Trait("Group", "scenarios")]
 public sealed class AllocationTests(SmallSystem system, ITestOutputHelper output)
 {
     private const double MaxBytesPerPut = 16_000;

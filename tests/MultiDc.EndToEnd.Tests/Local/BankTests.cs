@@ -4,6 +4,7 @@ namespace MultiDc.EndToEnd.Tests.Local;
 
 /// <summary>Transactions with real processes, while a datacenter and a process of clients are killed.</summary>
 [Collection(SmallSystemTests.Name)]
+[Trait("Group", "scenarios")]
 public sealed class BankTests(SmallSystem system, ITestOutputHelper output)
 {
     [Fact]

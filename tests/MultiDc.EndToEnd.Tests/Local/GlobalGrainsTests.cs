@@ -5,6 +5,7 @@ namespace MultiDc.EndToEnd.Tests.Local;
 
 /// <summary>Three clusters in real processes, through a kill, a pause and a drain.</summary>
 [Collection(SmallSystemTests.Name)]
+[Trait("Group", "scenarios")]
 public sealed class GlobalGrainsTests(SmallSystem system, ITestOutputHelper output)
 {
     [Fact]

@@ -12,6 +12,7 @@ namespace MultiDc.EndToEnd.Tests.Samples;
 /// An Orleans application with a cluster in each datacenter loses one under load, with its silo of MultiDc. It is the fleet as its README
 /// starts it: real processes, TLS, and a user with rights on one prefix. Two clusters survive, so they compete for every reminder.
 /// </summary>
+[Trait("Group", "scenarios")]
 public sealed partial class LostDatacenterTests(ITestOutputHelper output)
 {
     private const string Fleet = "MultiDc.Fleet";

@@ -16,6 +16,7 @@ public sealed class FirstHourTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Group", "scenarios")]
     public async Task What_the_pages_tell_a_newcomer_to_do_leads_to_what_they_promise()
     {
         await using var newcomer = new Newcomer(output);

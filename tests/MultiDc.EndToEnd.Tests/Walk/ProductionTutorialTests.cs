@@ -20,7 +20,6 @@ public sealed class ProductionTutorialTests(ITestOutputHelper output)
     }
 
     [Fact]
-    [Trait("Group", "operations")]
     public async Task The_cart_survives_a_killed_datacenter_and_the_system_passes_the_production_check()
     {
         await using var newcomer = new Newcomer(output);

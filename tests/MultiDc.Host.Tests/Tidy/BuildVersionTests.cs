@@ -6,6 +6,7 @@ namespace MultiDc.Host.Tests.Tidy;
 
 /// <summary>What we distribute names its commit, but a commit does not recompile a development build.</summary>
 [Trait("Tier", "system")]
+[Trait("Group", "scripts")]
 public sealed class BuildVersionTests
 {
     // "dotnet pack" and "dotnet publish" set the properties that begin with an underscore.

@@ -2,6 +2,7 @@ namespace MultiDc.Host.Tests.Tidy;
 
 /// <summary>What tests/scripts/report.awk shows of a failure.</summary>
 [Trait("Tier", "system")]
+[Trait("Group", "scripts")]
 public sealed class RunReportTests
 {
     [Theory]

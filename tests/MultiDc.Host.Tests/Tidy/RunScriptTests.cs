@@ -2,15 +2,16 @@ namespace MultiDc.Host.Tests.Tidy;
 
 /// <summary>How the scripts behind the tests schedule groups, wait for silos and clean up.</summary>
 [Trait("Tier", "system")]
+[Trait("Group", "scripts")]
 public sealed class RunScriptTests
 {
     [Theory]
     [InlineData("ci", "left out")]
     [InlineData("all", "passed")]
-    public async Task Only_CI_leaves_out_groups_after_55_minutes_and_a_failure_stops_no_other_group(string mode, string last)
+    public async Task Only_CI_leaves_out_groups_after_33_minutes_and_a_failure_stops_no_other_group(string mode, string last)
     {
         var output = await RunAsync($$"""
-            run_part() { SECONDS=$((SECONDS + 20 * 60)); [ "$1" != a ]; }
+            run_part() { SECONDS=$((SECONDS + 11 * 60)); [ "$1" != a ]; }
             run_parts {{mode}} gate a b c >/dev/null || echo "code $?"
             printf '%s\n' "${summary[@]}"
             """);
@@ -28,6 +29,11 @@ public sealed class RunScriptTests
 
         Assert.Equal("10000 b c a\n80000 c a b\n10995116277750000 a b c", output);
     }
+
+    [Fact]
+    public async Task A_plain_dotnet_test_runs_the_quick_tier() => Assert.Equal(
+        await RunAsync("unset TEST_PART TEST_FILTER; filter_of Raft.quick"),
+        await RunAsync("dotnet msbuild tests/MultiDc.Raft.Tests -nologo -getProperty:VSTestTestCaseFilter"));
 
     [Theory]
     [InlineData("INT")]

@@ -2,6 +2,7 @@ namespace MultiDc.Host.Tests.Tidy;
 
 /// <summary>Which tests the options of tests/run.sh and tests/orleans.sh select.</summary>
 [Trait("Tier", "system")]
+[Trait("Group", "scripts")]
 public sealed class RunSelectionTests : IDisposable
 {
     private const string FailedMethods = "(FullyQualifiedName=N.C.Theory|FullyQualifiedName=N.C+Inner.Named)";
@@ -47,6 +48,16 @@ public sealed class RunSelectionTests : IDisposable
         var output = await sandbox.RunAsync("HOST_TESTS=fail tests/run.sh", exitCode: 1);
 
         Assert.Matches("Host.quick .* FAILED\ndetails of Host\nServer.quick .* passed\n", output);
+    }
+
+    [Fact]
+    public async Task The_report_has_the_times_of_each_job_of_this_run()
+    {
+        await sandbox.RunAsync("tests/run.sh --checks", exitCode: 0);
+
+        var output = await sandbox.RunAsync("HOST_TESTS=fail tests/run.sh", exitCode: 1);
+
+        Assert.Matches(@"processor \(s\)\n((Host|Server)\.quick +4 +\d+ +\d+\n){2}the slowest tests", output);
     }
 
     [Fact]

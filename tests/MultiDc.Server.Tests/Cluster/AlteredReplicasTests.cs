@@ -53,6 +53,7 @@ public sealed class AlteredReplicasTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Group", "faults")]
     public async Task The_ring_gets_three_replicas_too_and_outlives_the_silo_on_which_it_was_founded()
     {
         await using var cluster = await StartAsync(new() { ShardCount = 1, Datacenters = ["dc1"], SilosPerDatacenter = 3 });
@@ -80,6 +81,7 @@ public sealed class AlteredReplicasTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Group", "faults")]
     public async Task A_founder_of_the_only_datacenter_that_has_lost_its_disk_joins_the_ring_again()
     {
         await using var cluster = await BriefCluster.StartAsync(new() { ShardCount = 1, Datacenters = ["dc1"], SilosPerDatacenter = 3 });
@@ -112,6 +114,7 @@ public sealed class AlteredReplicasTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Group", "faults")]
     public async Task The_ring_outlives_a_founder_that_is_lost_before_any_other_silo_has_asked_for_the_ring()
     {
         // The ring grain is on the founder, and then on a silo without any replica.
@@ -137,6 +140,7 @@ public sealed class AlteredReplicasTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Group", "faults")]
     public async Task A_datacenter_gets_a_replica_back_although_no_client_calls_it()
     {
         await using var cluster = await StartAsync(new() { Datacenters = ["dc1", "dc2"], ShardCount = 1 });
@@ -157,6 +161,7 @@ public sealed class AlteredReplicasTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Group", "faults")]
     public async Task What_cannot_be_done_is_refused_before_anything_is_written()
     {
         await using var cluster = await StartAsync(new() { SilosPerDatacenter = 2, ShardCount = 1, InitiallyDown = ["dc3/silo-2"] });
@@ -194,6 +199,7 @@ public sealed class AlteredReplicasTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Group", "faults")]
     public async Task Replicas_that_their_group_has_removed_join_again_if_the_order_is_taken_back()
     {
         await using var cluster = await BriefCluster.StartAsync(
@@ -230,6 +236,7 @@ public sealed class AlteredReplicasTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Group", "faults")]
     public async Task A_replica_that_was_never_let_in_ends_when_its_order_is_taken_back()
     {
         await using var cluster = await BriefCluster.StartAsync(new() { SilosPerDatacenter = 1, ShardCount = 1 });

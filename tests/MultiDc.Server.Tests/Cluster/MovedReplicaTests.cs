@@ -43,6 +43,7 @@ public sealed class MovedReplicaTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Group", "faults")]
     public async Task All_replicas_of_a_shard_move_at_the_same_time()
     {
         await using var cluster = await BriefCluster.StartAsync(new() { SilosPerDatacenter = 2, ShardCount = 1 });
@@ -70,6 +71,7 @@ public sealed class MovedReplicaTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Group", "faults")]
     public async Task A_seat_that_has_come_to_a_joining_member_returns_when_its_silo_answers_again()
     {
         var (mayJoin, lateSilo) = (false, default(SiloAddress));
@@ -114,6 +116,7 @@ public sealed class MovedReplicaTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Group", "faults")]
     public async Task All_replicas_leave_a_silo_that_is_drained()
     {
         await using var cluster = await BriefCluster.StartAsync(new() { ExtraSiloIn = ["dc2"], ShardCount = 4 });
@@ -177,6 +180,7 @@ public sealed class MovedReplicaTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Group", "faults")]
     public async Task The_only_replica_of_a_shard_moves_although_it_never_hears_that_it_is_removed()
     {
         await using var cluster = await BriefCluster.StartAsync(new() { SilosPerDatacenter = 2, ShardCount = 1, Datacenters = ["dc1"] });
@@ -196,6 +200,7 @@ public sealed class MovedReplicaTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Group", "faults")]
     public async Task Restarting_every_silo_moves_nothing()
     {
         await using var cluster = await BriefCluster.StartAsync(new() { SilosPerDatacenter = 2, ShardCount = 4 });
@@ -242,6 +247,7 @@ public sealed class MovedReplicaTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Group", "faults")]
     public async Task A_voter_whose_silo_was_forgotten_by_mistake_keeps_what_it_has_acknowledged()
     {
         await using var cluster = await BriefCluster.StartAsync(new() { ExtraSiloIn = ["dc2"], ShardCount = 1 });
@@ -275,6 +281,7 @@ public sealed class MovedReplicaTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Group", "faults")]
     public async Task Replicas_of_a_shard_that_move_in_two_datacenters_at_once_are_a_majority_without_the_third()
     {
         await using var cluster = await BriefCluster.StartAsync(new() { ExtraSiloIn = ["dc2", "dc3"], ShardCount = 1 });
@@ -294,6 +301,7 @@ public sealed class MovedReplicaTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Group", "faults")]
     public async Task A_replica_that_slept_while_another_one_moved_is_a_majority_with_it()
     {
         await using var cluster = await StartAsync(new() { ExtraSiloIn = ["dc2"], ShardCount = 1 });
@@ -313,6 +321,7 @@ public sealed class MovedReplicaTests(ITestOutputHelper output)
 
     // The simulator's seed 2000000440302. The replica that slept can learn of the new member only by asking at the seat.
     [Fact]
+    [Trait("Group", "faults")]
     public async Task A_replica_that_slept_is_a_majority_with_a_member_that_has_the_vote_but_not_yet_the_seat()
     {
         var hasVote = false;
@@ -358,6 +367,7 @@ public sealed class MovedReplicaTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Group", "faults")]
     public async Task The_rings_own_leader_moves_and_its_successor_leads()
     {
         await using var cluster = await BriefCluster.StartAsync(new() { ExtraSiloIn = ["dc2"], ShardCount = 1 });
@@ -393,6 +403,7 @@ public sealed class MovedReplicaTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Group", "faults")]
     public async Task A_silo_that_was_down_while_its_replica_moved_erases_its_copy_when_it_is_back()
     {
         await using var cluster = await BriefCluster.StartAsync(new() { ExtraSiloIn = ["dc2"], ShardCount = 1 });

@@ -13,6 +13,7 @@ public sealed class RolledBackStoreTests(ITestOutputHelper output)
     private static readonly MultiDcTestClusterOptions ThreeSilos = new() { SilosPerDatacenter = 1, ShardCount = 2 };
 
     [Theory]
+    [Trait("Group", "faults")]
     [InlineData("dc1", false)]
     [InlineData("dc2", false)]
     [InlineData("dc1", true)]
@@ -85,6 +86,7 @@ public sealed class RolledBackStoreTests(ITestOutputHelper output)
     }
 
     [Theory]
+    [Trait("Group", "faults")]
     [InlineData(false)]
     [InlineData(true)]
     public async Task All_silos_that_restart_at_once_come_up_with_their_data(bool inGoodOrder)
@@ -103,6 +105,7 @@ public sealed class RolledBackStoreTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Group", "faults")]
     public async Task With_one_datacenter_dead_another_restarts_and_the_two_go_on()
     {
         await using var cluster = await BriefCluster.StartAsync(ThreeSilos);
@@ -125,6 +128,7 @@ public sealed class RolledBackStoreTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Group", "faults")]
     public async Task A_folder_of_another_system_is_refused_by_all_its_groups()
     {
         Storage.MemoryDisk foreign;

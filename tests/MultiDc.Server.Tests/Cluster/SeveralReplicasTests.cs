@@ -61,6 +61,7 @@ public sealed class SeveralReplicasTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Group", "faults")]
     public async Task With_2_2_and_a_witness_a_silo_and_then_a_datacenter_are_lost_and_no_acknowledged_write()
     {
         await using var cluster = await BriefCluster.StartAsync(
@@ -80,6 +81,7 @@ public sealed class SeveralReplicasTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Group", "faults")]
     public async Task One_datacenter_with_three_silos_outlives_any_of_them_the_rings_home_too()
     {
         var asked = new ConcurrentBag<string>();
@@ -132,6 +134,7 @@ public sealed class SeveralReplicasTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Group", "faults")]
     public async Task While_a_datacenter_has_too_few_silos_a_replica_waits_and_says_so_and_no_silo_has_two()
     {
         await using var cluster = await BriefCluster.StartAsync(
@@ -152,6 +155,7 @@ public sealed class SeveralReplicasTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Group", "faults")]
     public async Task A_wiped_silo_is_refilled_with_the_replica_that_it_had_and_not_with_the_other_silos()
     {
         await using var cluster = await BriefCluster.StartAsync(new() { ExtraSiloIn = ["dc1", "dc2"], ShardCount = 1 });
@@ -184,6 +188,7 @@ public sealed class SeveralReplicasTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Group", "faults")]
     public async Task Silos_that_share_a_store_have_one_replica_among_them()
     {
         await using var cluster = await BriefCluster.StartAsync(

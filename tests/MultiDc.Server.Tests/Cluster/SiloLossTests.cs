@@ -11,6 +11,7 @@ namespace MultiDc.Server.Tests.Cluster;
 public sealed class SiloLossTests(ITestOutputHelper output)
 {
     [Fact]
+    [Trait("Group", "faults")]
     public async Task With_a_store_shared_in_the_datacenter_a_dead_silos_replicas_come_back_on_the_other_with_their_data()
     {
         await using var cluster = await BriefCluster.StartAsync(new() { ExtraSiloIn = ["dc1"], Stores = TestStores.PerDatacenter });
@@ -51,6 +52,7 @@ public sealed class SiloLossTests(ITestOutputHelper output)
 
     // Each such call would make the gateway log several placement errors.
     [Fact]
+    [Trait("Group", "faults")]
     public async Task Status_does_not_call_the_replicas_of_a_datacenter_that_has_no_silo()
     {
         await using var cluster = await BriefCluster.StartAsync();
@@ -101,6 +103,7 @@ public sealed class SiloLossTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Group", "faults")]
     public async Task A_home_that_consistent_hashing_would_not_choose_stays_the_home_although_the_other_silo_tried_to_take_its_place()
     {
         await using var cluster = await BriefCluster.StartAsync(new() { ExtraSiloIn = ["dc1"], InitiallyDown = ["dc1/silo-1"] });
@@ -124,6 +127,7 @@ public sealed class SiloLossTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Group", "faults")]
     public async Task A_silo_that_comes_back_with_an_empty_disk_does_not_vote_again_under_its_old_identity()
     {
         await using var cluster = await BriefCluster.StartAsync(

@@ -34,6 +34,7 @@ public sealed class WipedStoreTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Group", "faults")]
     public async Task A_replica_is_joining_until_it_has_its_vote()
     {
         await using var cluster = await BriefCluster.StartAsync(ThreeSilos);
@@ -54,6 +55,7 @@ public sealed class WipedStoreTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Group", "faults")]
     public async Task The_replaced_store_is_refused_when_it_comes_back_and_the_one_that_took_its_place_is_not()
     {
         await using var cluster = await BriefCluster.StartAsync(ThreeSilos);
@@ -81,6 +83,7 @@ public sealed class WipedStoreTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Group", "faults")]
     public async Task A_store_is_wiped_again_while_it_is_refilled_and_after()
     {
         await using var cluster = await BriefCluster.StartAsync(ThreeSilos);
@@ -110,6 +113,7 @@ public sealed class WipedStoreTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Group", "faults")]
     public async Task All_stores_are_wiped_one_after_the_other_and_nothing_is_lost()
     {
         await using var cluster = await BriefCluster.StartAsync(ThreeSilos);
@@ -130,6 +134,7 @@ public sealed class WipedStoreTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Group", "faults")]
     public async Task A_wiped_witness_is_a_witness_again_and_then_a_full_datacenter_may_be_lost()
     {
         await using var cluster = await BriefCluster.StartAsync(ThreeSilos with { Witnesses = ["dc3"] });
@@ -147,6 +152,7 @@ public sealed class WipedStoreTests(ITestOutputHelper output)
     }
 
     [Theory]
+    [Trait("Group", "faults")]
     [InlineData("dc2/silo-1", "is registered as the store of silo", 4)]
     [InlineData("dc2/silo-1", "default/0@dc2 was created on store", 2)]
     [InlineData("dc2/silo-1", "replaces default/0@dc2", 1)]
@@ -178,6 +184,7 @@ public sealed class WipedStoreTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Group", "faults")]
     public async Task Of_two_silos_only_the_replicas_of_the_wiped_one_are_replaced()
     {
         await using var cluster = await BriefCluster.StartAsync(new() { ExtraSiloIn = ["dc2"], ShardCount = 4 });

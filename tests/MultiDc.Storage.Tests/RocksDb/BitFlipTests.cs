@@ -5,6 +5,7 @@ using RocksDbSharp;
 namespace MultiDc.Storage.Tests;
 
 [Trait("Tier", "cluster")]
+[Trait("Group", "faults")]
 public sealed class BitFlipTests : IDisposable
 {
     private const ulong Last = 300;

@@ -5,6 +5,7 @@ namespace MultiDc.Storage.Tests;
 
 // A file system of a few megabytes, full for real.
 [Trait("Tier", "system")]
+[Trait("Group", "faults")]
 public sealed class FullDiskTests : IDisposable
 {
     private const int MiB = 1024 * 1024;

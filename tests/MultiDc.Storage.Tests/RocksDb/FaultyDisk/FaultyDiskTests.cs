@@ -4,6 +4,7 @@ namespace MultiDc.Storage.Tests;
 
 // The real store over a real file system whose calls fail. After each fault the folder is opened again over a sound disk.
 [Trait("Tier", "system")]
+[Trait("Group", "faults")]
 public sealed class FaultyDiskTests : IDisposable
 {
     private readonly TemporaryFolder folders = new();
