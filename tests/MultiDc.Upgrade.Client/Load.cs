@@ -12,9 +12,6 @@ internal sealed class Load(IMultiDcClient client, int firstClient)
     private const int Keys = 12;
     private const int Workers = 4;
 
-    // TwoPrograms excuses the operations of clients from this number on.
-    private const int ExcusedClients = 1_000_000_000;
-
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     // Without it, the load takes the processors from the silos that start.
@@ -48,14 +45,6 @@ internal sealed class Load(IMultiDcClient client, int firstClient)
     // The monotonic clock of the machine, which all processes share.
     private static long Now => (long)(Stopwatch.GetTimestamp() * (1e9 / Stopwatch.Frequency));
 
-    // Clients up to 0.4.0 throw this if Orleans reloads its manifest while a datacenter's only silo stops.
-    private static bool IsEmptyManifestOfEarlierRelease(ArgumentException exception) =>
-#if !RELEASE_0_1_0 && !RELEASE_0_2_0 && !RELEASE_0_3_0 && !RELEASE_0_4_0
-        false;
-#else
-        exception.Message.StartsWith("Could not find an implementation for interface", StringComparison.Ordinal);
-#endif
-
     private Task ObeyAsync(string order) => order.Split(' ') switch
     {
         ["work", var count] => UntilCountAsync(operations.Count + int.Parse(count)),
@@ -87,36 +76,27 @@ internal sealed class Load(IMultiDcClient client, int firstClient)
             var value = $"{number}-{i}";
             var operation = new Operation { Client = number, Kind = OperationKind.Get, Key = key, Start = Now, Result = OperationResult.Unknown };
             var isKnown = true;
-            try
+            switch (random.Next(4))
             {
-                switch (random.Next(4))
-                {
-                    case 0:
-                        operation = operation with { Kind = OperationKind.Put, Value = value };
-                        isKnown = Add(operation, await client.PutAsync(Keyspace, key, value, Timeout, CancellationToken.None));
-                        break;
-                    case 1 when await client.GetAsync(Keyspace, key, Timeout, CancellationToken.None) is ReadServed served:
-                        var expected = served.Entry?.ValueText();
-                        operation = operation with { Kind = OperationKind.Cas, Value = value, Expect = expected, Start = Now };
-                        isKnown = Add(
-                            operation, await client.CompareAndSetAsync(Keyspace, key, expected, value, Timeout, CancellationToken.None));
-                        break;
-                    default:
-                        var read = await client.GetAsync(Keyspace, key, Timeout, CancellationToken.None);
-                        operations.Enqueue(operation with
-                        {
-                            End = Now,
-                            Result = read is ReadServed ? OperationResult.Ok : OperationResult.Fail,
-                            Output = (read as ReadServed)?.Entry?.ValueText(),
-                        });
-                        break;
-                }
-            }
-            catch (ArgumentException exception) when (IsEmptyManifestOfEarlierRelease(exception))
-            {
-                Console.Error.WriteLine($"the outcome of an operation is unknown: {exception.Message}");
-                operations.Enqueue(operation with { Client = ExcusedClients + number });
-                isKnown = false;
+                case 0:
+                    operation = operation with { Kind = OperationKind.Put, Value = value };
+                    isKnown = Add(operation, await client.PutAsync(Keyspace, key, value, Timeout, CancellationToken.None));
+                    break;
+                case 1 when await client.GetAsync(Keyspace, key, Timeout, CancellationToken.None) is ReadServed served:
+                    var expected = served.Entry?.ValueText();
+                    operation = operation with { Kind = OperationKind.Cas, Value = value, Expect = expected, Start = Now };
+                    isKnown = Add(
+                        operation, await client.CompareAndSetAsync(Keyspace, key, expected, value, Timeout, CancellationToken.None));
+                    break;
+                default:
+                    var read = await client.GetAsync(Keyspace, key, Timeout, CancellationToken.None);
+                    operations.Enqueue(operation with
+                    {
+                        End = Now,
+                        Result = read is ReadServed ? OperationResult.Ok : OperationResult.Fail,
+                        Output = (read as ReadServed)?.Entry?.ValueText(),
+                    });
+                    break;
             }
 
             // Operations of one client do not overlap, and one whose outcome is unknown has no end.

@@ -1,10 +1,8 @@
-#if !RELEASE_0_1_0 && !RELEASE_0_2_0 && !RELEASE_0_3_0 && !RELEASE_0_4_0
+#if !RELEASE_0_1_0 && !RELEASE_0_2_0 && !RELEASE_0_3_0 && !RELEASE_0_4_0 && !RELEASE_0_5_0
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using MultiDc.Client;
-#if TODAY
 using MultiDc.OrleansProviders;
-#endif
 using Orleans.Storage;
 
 namespace MultiDc.Upgrade.Client;
@@ -26,31 +24,30 @@ internal sealed class OrderGrain([PersistentState("order")] IPersistentState<Ord
     }
 }
 
-/// <summary>An application with orders. Today's version has two indexes, and that of release 0.5.0 knows nothing of them.</summary>
+/// <summary>An application with orders. One version has two indexes, and the other knows nothing of them.</summary>
 internal sealed class OrderSilo(IServiceProvider services)
 {
     private const int Customers = 20;
     private const int Writers = 4;
 
-#if TODAY
     private static readonly GrainIndex<OrderGrain, Order, string> ByCustomer = new("by-customer", static order => order.Customer);
     private static readonly GrainIndex<OrderGrain, Order, long> ByTotal = new("by-total", static order => order.Total);
-#endif
 
     private volatile bool isLoading;
     private Task load = Task.CompletedTask;
     private int written;
 
     /// <summary>Runs the commands on standard input, and answers each with the command, a tab and the result.</summary>
-    public static async Task RunAsync(HostApplicationBuilder builder, int port)
+    public static async Task RunAsync(HostApplicationBuilder builder, int port, bool hasIndexes)
     {
         builder.Configuration["MultiDc:Application"] = "shop";
         builder.UseOrleans(silo =>
         {
             silo.UseLocalhostClustering(port, gatewayPort: 0).AddMultiDcGrainStorageAsDefault();
-#if TODAY
-            silo.AddMultiDcGrainIndex(ByCustomer).AddMultiDcGrainIndex(ByTotal);
-#endif
+            if (hasIndexes)
+            {
+                silo.AddMultiDcGrainIndex(ByCustomer).AddMultiDcGrainIndex(ByTotal);
+            }
         });
         using var host = builder.Build();
         await host.StartAsync();
@@ -87,7 +84,6 @@ internal sealed class OrderSilo(IServiceProvider services)
                 isLoading = false;
                 await load;
                 return "";
-#if TODAY
             case ["wait"]:
                 await Queries.WaitForIndexAsync(ByCustomer);
                 await Queries.WaitForIndexAsync(ByTotal);
@@ -96,7 +92,6 @@ internal sealed class OrderSilo(IServiceProvider services)
                 return string.Join(' ', await Queries.FindAsync(ByCustomer, customer).Select(static one => one.Id.Key).ToArrayAsync());
             case ["compare"]:
                 return await CompareAsync();
-#endif
             default:
                 throw new ArgumentException($"'{command}' is not a command.", nameof(command));
         }
@@ -130,7 +125,6 @@ internal sealed class OrderSilo(IServiceProvider services)
         }
     }
 
-#if TODAY
     private IGrainQueries Queries => services.GetRequiredService<IGrainQueries>();
 
     /// <summary>Returns the number of orders if every query equals a filtered scan, and otherwise the first difference.</summary>
@@ -153,6 +147,5 @@ internal sealed class OrderSilo(IServiceProvider services)
         static bool AreEqual(IEnumerable<StoredGrain<Order>> one, IEnumerable<StoredGrain<Order>> other) =>
             one.Select(static order => (order.Id, order.State)).SequenceEqual(other.Select(static order => (order.Id, order.State)));
     }
-#endif
 }
 #endif

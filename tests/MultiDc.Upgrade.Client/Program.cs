@@ -10,34 +10,25 @@ using MultiDc.Upgrade.Client;
 // load FILE HISTORY FIRST-CLIENT: reads and writes until standard input ends, then writes down what every operation came to.
 //   It takes orders meanwhile: "work COUNT" waits for so many operations, "tour" is as above, "values ROUND" runs StoredValues,
 //   and "large KEYSPACE ROUND" runs LargeState.
-// twice FILE keeps|forgets: writes, and again when standard input ends. Meanwhile the system restarts, and keeps or forgets its keys.
 // streams FILE KEYSPACE PORT: runs StreamSilo until standard input ends.
-// application FILE PORT: runs StreamSilo with global grains and reminders, set up as its release recommends.
-// orders FILE PORT: runs OrderSilo until standard input ends.
+// application FILE PORT providers|one-line: runs StreamSilo with global grains and reminders, set up in that way.
+// orders FILE PORT plain|indexed: runs OrderSilo until standard input ends.
 // follower FILE KEYSPACE VALUE: runs FollowerWrite.
-// json: prints results in the form of release 0.2.0.
-#if RELEASE_0_2_0 || TODAY
-if (args is ["json"])
-{
-    ResultJson.Print();
-    return;
-}
-#endif
 
 var builder = Host.CreateEmptyApplicationBuilder(new());
 builder.Configuration.AddJsonFile(Path.GetFullPath(args[1]));
 builder.Logging.AddConsole(static console => console.LogToStandardErrorThreshold = LogLevel.Trace).SetMinimumLevel(LogLevel.Error);
-#if !RELEASE_0_1_0 && !RELEASE_0_2_0 && !RELEASE_0_3_0 && !RELEASE_0_4_0
+#if !RELEASE_0_1_0 && !RELEASE_0_2_0 && !RELEASE_0_3_0 && !RELEASE_0_4_0 && !RELEASE_0_5_0
 switch (args)
 {
     case ["streams", _, var keyspace, var port]:
         await StreamSilo.RunAsync(builder, keyspace, int.Parse(port));
         return;
-    case ["application", _, var port]:
-        await StreamSilo.RunApplicationAsync(builder, int.Parse(port));
+    case ["application", _, var port, var setup]:
+        await StreamSilo.RunApplicationAsync(builder, int.Parse(port), usesOneLine: setup == "one-line");
         return;
-    case ["orders", _, var port]:
-        await OrderSilo.RunAsync(builder, int.Parse(port));
+    case ["orders", _, var port, var version]:
+        await OrderSilo.RunAsync(builder, int.Parse(port), hasIndexes: version == "indexed");
         return;
     case ["follower", _, var keyspace, var value]:
         await FollowerWrite.RunAsync(builder, keyspace, value);
@@ -62,11 +53,8 @@ switch (args[0])
         }
 
         break;
-    case "twice":
-        await new Twice(client).RunAsync(Console.In, keepsKeys: args[2] == "keeps");
-        break;
     default:
-        throw new ArgumentException($"'{args[0]}' is none of tour, load and twice");
+        throw new ArgumentException($"'{args[0]}' is not a command.");
 }
 
 await host.StopAsync();

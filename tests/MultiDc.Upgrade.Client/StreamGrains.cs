@@ -1,4 +1,4 @@
-#if !RELEASE_0_1_0 && !RELEASE_0_2_0 && !RELEASE_0_3_0 && !RELEASE_0_4_0
+#if !RELEASE_0_1_0 && !RELEASE_0_2_0 && !RELEASE_0_3_0 && !RELEASE_0_4_0 && !RELEASE_0_5_0
 using MultiDc.OrleansStreams;
 using Orleans.Streams;
 using Orleans.Streams.Core;

@@ -1,4 +1,4 @@
-#if !RELEASE_0_1_0 && !RELEASE_0_2_0 && !RELEASE_0_3_0 && !RELEASE_0_4_0
+#if !RELEASE_0_1_0 && !RELEASE_0_2_0 && !RELEASE_0_3_0 && !RELEASE_0_4_0 && !RELEASE_0_5_0
 using System.Net;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -40,7 +40,7 @@ internal sealed class StreamSilo(IClusterClient client)
     }
 
     /// <summary>Runs a silo of the datacenter's cluster. The settings for the one line are those of docs/develop/orleans.md.</summary>
-    public static Task RunApplicationAsync(HostApplicationBuilder builder, int port)
+    public static Task RunApplicationAsync(HostApplicationBuilder builder, int port, bool usesOneLine)
     {
         builder.Configuration["Orleans:ClusterId"] = $"mart-{builder.Configuration["MultiDc:Datacenter"]}";
         builder.Services.Configure<ReminderOptions>(static options => options.MinimumReminderPeriod = AlarmGrain.Period);
@@ -48,16 +48,19 @@ internal sealed class StreamSilo(IClusterClient client)
         {
             silo.ConfigureEndpoints(IPAddress.Loopback, port, gatewayPort: 0)
                 .AddMultiDcStreams(Provider, static options => options.ParkPoisonEvents = false);
-#if RELEASE_0_5_0
-            builder.Configuration["MultiDc:Application"] = "mart";
-            silo.UseMultiDcClustering().AddMultiDcGrainStorageAsDefault().UseMultiDcReminderService()
-                .UseMultiDcGlobalGrains(static options => options.AllApplicationGrains = true)
-                .WaitForMultiDc();
-#else
-            builder.Configuration["MultiDc:Orleans:Keyspace"] = "default";
-            builder.Configuration["MultiDc:Orleans:MembershipKeyspace"] = "default";
-            silo.UseMultiDcApplication("mart");
-#endif
+            if (usesOneLine)
+            {
+                builder.Configuration["MultiDc:Orleans:Keyspace"] = "default";
+                builder.Configuration["MultiDc:Orleans:MembershipKeyspace"] = "default";
+                silo.UseMultiDcApplication("mart");
+            }
+            else
+            {
+                builder.Configuration["MultiDc:Application"] = "mart";
+                silo.UseMultiDcClustering().AddMultiDcGrainStorageAsDefault().UseMultiDcReminderService()
+                    .UseMultiDcGlobalGrains(static options => options.AllApplicationGrains = true)
+                    .WaitForMultiDc();
+            }
         });
         return ServeAsync(builder);
     }

@@ -47,7 +47,7 @@ internal sealed class BankApplication(ThreeDatacenters system, params string[] c
         silos.Clear();
     }
 
-    // All clusters share the counters. Each has accounts and journals of its own, as 0.3.0 needs.
+    // All clusters share the counters. Each has accounts and journals of its own.
     private Task<string> StartAsync(int silo, string program)
     {
         files.Add(system.File($"events-{files.Count}"));

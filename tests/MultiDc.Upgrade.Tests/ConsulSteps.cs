@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using MultiDc.Grains;
 
 namespace MultiDc.Upgrade.Tests;
 
@@ -27,18 +26,6 @@ internal static class ConsulSteps
         Assert.Equal("true", await AskAsync(api, $"kv/locks/{round}?acquire={session}", ""));
         await AskAsync(api, "agent/service/register", $$"""{"Name": "orders", "Check": {"TTL": "1h"}, "Port": {{5000 + round}} }""");
         await AskAsync(api, "agent/check/pass/service:orders", "");
-    }
-
-    /// <summary>A silo of 0.3.0 could not apply the condition that guards a tree. So it is refused, and the API does without.</summary>
-    public static async Task ReplaceTreeAsync(ThreeDatacenters system)
-    {
-        var client = await system.ClientAsync("dc2");
-        var count = BatchOperation.Of([Compare.KeyCount("kv/t/"u8.ToArray(), 0)], null);
-        await Until.SeenAsync(
-            () => client.WriteAsync("consul", count), static result => result is Rejected { Reason: RejectionReason.InvalidArgument });
-        using var api = await OpenAsync(system);
-        await AskAsync(api, "txn", """[{"KV":{"Verb":"delete-tree","Key":"t/"}},{"KV":{"Verb":"set","Key":"t/a"}}]""");
-        Assert.Equal("t/a", $"{await OnlyAsync(api, "kv/t/?keys")}");
     }
 
     private static async Task<HttpClient> OpenAsync(ThreeDatacenters system) =>

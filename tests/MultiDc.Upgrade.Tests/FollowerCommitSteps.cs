@@ -4,7 +4,7 @@ using MultiDc.Ring;
 
 namespace MultiDc.Upgrade.Tests;
 
-/// <summary>Writes that the follower in dc3 confirms for the leader in dc2. Every silo must run 0.5.0 or later.</summary>
+/// <summary>Writes that the follower in dc3 confirms for the leader in dc2.</summary>
 internal static class FollowerCommitSteps
 {
     private const string Keyspace = "followed";

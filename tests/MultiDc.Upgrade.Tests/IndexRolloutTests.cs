@@ -4,7 +4,10 @@ using static MultiDc.Upgrade.Tests.StreamBacklog;
 
 namespace MultiDc.Upgrade.Tests;
 
-/// <summary>Indexes beside release 0.5.0. The replicas in dc3 are in PostgreSQL, and the others in RocksDB.</summary>
+/// <summary>
+/// A new version of an application adds indexes, while the old version, on the previous release, keeps writing. The replicas in dc3 are
+/// in PostgreSQL, and the others in RocksDB.
+/// </summary>
 [Trait("Group", "compatibility")]
 public sealed class IndexRolloutTests : IAsyncLifetime
 {
@@ -17,13 +20,13 @@ public sealed class IndexRolloutTests : IAsyncLifetime
     {
         await system.FoundAsync(Release.Today);
         await RunAsync("status", "--wait", "safe");
-        await using var old = Start(await Release.EarlierAsync("0.5.0"), "dc2");
+        await using var old = Start(await Release.PreviousAsync(), "dc2", "plain");
         await ExecuteAsync(old, $"fill {Orders}");
         await ExecuteAsync(old, $"load {Orders}");
 
         // One silo reads from each kind of store.
-        await using var first = Start(Release.Today, "dc2");
-        await using var second = Start(Release.Today, "dc3");
+        await using var first = Start(Release.Today, "dc2", "indexed");
+        await using var second = Start(Release.Today, "dc3", "indexed");
         var client = await system.ClientAsync("dc2");
         await Until.SeenAsync(() => client.Keyspace("default").CountAsync("shop/index/workers/"), static workers => workers > 0);
         await system.KillAsync("dc1");
@@ -69,32 +72,6 @@ public sealed class IndexRolloutTests : IAsyncLifetime
         }
     }
 
-    [EarlierReleaseFact]
-    public async Task Writes_continue_beside_a_store_of_0_5_0_and_the_index_is_built_after_its_upgrade()
-    {
-        var earlier = await Release.EarlierAsync("0.5.0");
-        await system.FoundAsync(earlier);
-        await RunAsync("status", "--wait", "safe");
-        await using var application = Start(Release.Today, "dc1");
-        await ExecuteAsync(application, "fill 100");
-        await system.ReplaceAsync("dc2", Release.Today);
-        await system.ReplaceAsync("dc3", Release.Today);
-        await ExecuteAsync(application, "fill 200");
-        var keyspace = (await system.ClientAsync("dc2")).Keyspace("default");
-        await Until.SeenAsync(
-            () => keyspace.GetStringAsync("shop/index/workers/by-total.1"),
-            static worker => worker?.Contains("runs a release without indexes", StringComparison.Ordinal) == true);
-
-        // The system is not safe if this silo has a log entry that it cannot read.
-        await system.ReplaceAsync("dc1", earlier);
-        await RunAsync("status", "--wait", "safe");
-        await system.ReplaceAsync("dc1", Release.Today);
-        await ExecuteAsync(application, "wait");
-        Assert.Equal("200", await ExecuteAsync(application, "compare"));
-        await TwoPrograms.FinishAsync(application);
-        await system.DeleteAsync();
-    }
-
     public Task InitializeAsync() => Task.CompletedTask;
 
     public async Task DisposeAsync() => await system.DisposeAsync();
@@ -110,6 +87,6 @@ public sealed class IndexRolloutTests : IAsyncLifetime
 
     private async Task RunAsync(params string[] command) => (await system.RunAsync(Release.Today, "dc2", command)).EnsureSuccess();
 
-    private RunningProcess Start(Release release, string datacenter) =>
-        release.Program("orders", system.ClientConfigurationOf(datacenter), $"{LoopbackPorts.Find(1)[0]}").Start();
+    private RunningProcess Start(Release release, string datacenter, string version) =>
+        release.Program("orders", system.ClientConfigurationOf(datacenter), $"{LoopbackPorts.Find(1)[0]}", version).Start();
 }

@@ -3,7 +3,10 @@ using static MultiDc.Upgrade.Tests.StreamBacklog;
 
 namespace MultiDc.Upgrade.Tests;
 
-/// <summary>An application of 0.5.0 changes to <c>UseMultiDcApplication</c> one silo at a time, in two clusters.</summary>
+/// <summary>
+/// An application changes from the single providers of the previous release to today's <c>UseMultiDcApplication</c>, one silo at a time,
+/// in two clusters.
+/// </summary>
 [Trait("Group", "compatibility")]
 public sealed class OneLineSwitchTests : IAsyncLifetime
 {
@@ -12,11 +15,11 @@ public sealed class OneLineSwitchTests : IAsyncLifetime
     [EarlierReleaseFact]
     public async Task A_rolling_deployment_keeps_state_reminders_and_undelivered_events()
     {
-        var earlier = await Release.EarlierAsync("0.5.0");
+        var previous = await Release.PreviousAsync();
         await system.FoundAsync(Release.Today);
         (await system.RunAsync(Release.Today, "dc2", "status", "--wait", "safe")).EnsureSuccess();
-        await using var oldFirst = await StartAsync(earlier, "dc1");
-        await using var oldSecond = await StartAsync(earlier, "dc2");
+        await using var oldFirst = await StartAsync(previous, "dc1");
+        await using var oldSecond = await StartAsync(previous, "dc2");
         await ExecuteAsync(oldFirst, "subscribe");
         await ExecuteAsync(oldFirst, "remind");
         await ExecuteAsync(oldSecond, "publish 1");
@@ -55,7 +58,8 @@ public sealed class OneLineSwitchTests : IAsyncLifetime
 
     private async Task<RunningProcess> StartAsync(Release release, string datacenter)
     {
-        var silo = release.Program("application", system.ClientConfigurationOf(datacenter), $"{LoopbackPorts.Find(1)[0]}").Start();
+        var setup = release == Release.Today ? "one-line" : "providers";
+        var silo = release.Program("application", system.ClientConfigurationOf(datacenter), $"{LoopbackPorts.Find(1)[0]}", setup).Start();
         await ExecuteAsync(silo, "ready");
         return silo;
     }

@@ -4,7 +4,7 @@ namespace MultiDc.Upgrade.Tests;
 /// <param name="Name">What to call it.</param>
 /// <param name="Silo">The path of <c>multidc.dll</c>.</param>
 /// <param name="Client">The path of the program.</param>
-/// <param name="Bank">The path of its sample bank, which exists since 0.4.0.</param>
+/// <param name="Bank">The path of its sample bank.</param>
 internal sealed record Release(string Name, string Silo, string Client, string Bank)
 {
     public static Release Today { get; } = new(
@@ -22,15 +22,19 @@ internal sealed record Release(string Name, string Silo, string Client, string B
             .Select(static words => (words[0], words[1])),
     ];
 
-    /// <summary>Why release 0.1.0 cannot be built here; null when it can.</summary>
-    public static string? NoHistory { get; } =
-        new TestProcess("git", "-C", Repository.Root, "cat-file", "-e", All[0].Commit + "^{commit}").Run().ExitCode == 0
-            ? null
-            : "the history of this checkout does not reach back to release 0.1.0: fetch it whole (git fetch --unshallow)";
+    /// <summary>The commit of the previous release, which is the only one that runs beside today's build.</summary>
+    public static string PreviousCommit => All[^1].Commit;
 
-    /// <summary>A release from the repository's history. <c>prepare.sh</c> builds it, unless it has done so before.</summary>
-    public static async Task<Release> EarlierAsync(string version)
+    /// <summary>Why the previous release cannot be built here; null when it can.</summary>
+    public static string? NoHistory { get; } =
+        new TestProcess("git", "-C", Repository.Root, "cat-file", "-e", PreviousCommit + "^{commit}").Run().ExitCode == 0
+            ? null
+            : "the history of this checkout does not reach back to the previous release: fetch it whole (git fetch --unshallow)";
+
+    /// <summary>The previous release, from the repository's history. <c>prepare.sh</c> builds it, unless it has done so before.</summary>
+    public static async Task<Release> PreviousAsync()
     {
+        var version = All[^1].Version;
         var prepared = await new TestProcess("bash", Repository.PathOf("tests", "MultiDc.Upgrade.Tests", "prepare.sh"), version).RunAsync();
         var folder = prepared.EnsureSuccess().Output.TrimEnd('\n');
         return new(
@@ -40,6 +44,9 @@ internal sealed record Release(string Name, string Silo, string Client, string B
             Path.Combine(folder, "bank", "multidc-bank.dll"));
     }
 
+    /// <summary>The folder with the libraries that an application of the previous release has.</summary>
+    public string Libraries => Path.GetFullPath(Path.Combine(Client, "..", "..", "..", "libraries"));
+
     public TestProcess Command(params string[] arguments) => new("dotnet", [Silo, .. arguments]);
 
     public TestProcess Program(params string[] arguments) => new("dotnet", [Client, .. arguments]);
@@ -47,7 +54,7 @@ internal sealed record Release(string Name, string Silo, string Client, string B
     public override string ToString() => Name;
 }
 
-/// <summary>A test that needs an earlier release; skipped, with the reason, where the history lacks it.</summary>
+/// <summary>A test that needs the previous release; skipped, with the reason, where the history lacks it.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class EarlierReleaseFactAttribute : FactAttribute
 {

@@ -15,29 +15,22 @@ internal sealed class ThreeDatacenters : IAsyncDisposable
 
     public ThreeDatacenters() => silos = new(folder.FullName, "upgrade", ["dc1", "dc2", "dc3"]);
 
-    /// <summary>Whether dc3 serves Consul's API, which releases before 0.3.0 lack.</summary>
+    /// <summary>Whether dc3 serves Consul's API.</summary>
     public bool ServesConsul { get; init; }
 
-    /// <summary>Whether the silos back up continuously to <see cref="BackupFolder"/>, which releases before 0.4.0 cannot do.</summary>
+    /// <summary>Whether the silos back up continuously to <see cref="BackupFolder"/>.</summary>
     public bool WritesBackups { get; init; }
-
-    /// <summary>The datacenters that may write those backups.</summary>
-    public string[] BackupWriters { get; init; } = ["dc1", "dc2", "dc3"];
 
     /// <summary>False gives dc3 the same store as the others.</summary>
     public bool UsesPostgres { get; init; } = true;
-
-    /// <summary>How many bytes of changes each replica keeps for watches. Null keeps the default.</summary>
-    public long? WatchHistoryBytesPerReplica { get; init; }
 
     public string BackupFolder => File("continuous");
 
     public string BackupKeyFile => File("backup.key");
 
-    /// <summary>Kills all silos, and starts others with empty stores at the same addresses.</summary>
+    /// <summary>Starts all silos with empty stores.</summary>
     public async Task FoundAsync(Release release)
     {
-        silos.Dispose();
         if (WritesBackups)
         {
             (await release.Command("backup", "key", BackupKeyFile).RunAsync()).EnsureSuccess();
@@ -49,20 +42,13 @@ internal sealed class ThreeDatacenters : IAsyncDisposable
             4,
             (silo, json) =>
             {
-                json["MultiDc"]!["DataFolder"] = $"{silo.DataFolder}-{Guid.NewGuid():n}";
                 if (silo.Datacenter == "dc3" && postgres is not null)
                 {
                     json["Silo"]!["Store"] = "Postgres";
                     json["Silo"]!["Postgres"] = postgres;
                 }
 
-                if (WatchHistoryBytesPerReplica is { } bytes)
-                {
-                    json["MultiDc"]![nameof(WatchHistoryBytesPerReplica)] = bytes;
-                    json["MultiDc"]!["WatchHistoryBytes"] = 8 * bytes;
-                }
-
-                if (WritesBackups && BackupWriters.Contains(silo.Datacenter))
+                if (WritesBackups)
                 {
                     json["MultiDc"]!["Backup"] = new JsonObject
                     {
@@ -73,14 +59,7 @@ internal sealed class ThreeDatacenters : IAsyncDisposable
                 }
             },
             static client => client["MultiDc"]!["DefaultTimeout"] = "00:01:00");
-        await RestartAllAsync(release);
-    }
-
-    /// <summary>Kills all silos, and starts others on their stores.</summary>
-    public Task RestartAllAsync(Release release)
-    {
-        silos.Dispose();
-        return Task.WhenAll(silos.Silos.Select(silo => StartAsync(silo, release)));
+        await Task.WhenAll(silos.Silos.Select(silo => StartAsync(silo, release)));
     }
 
     /// <summary>Stops a datacenter's silo as an operator does and starts one of another release on its store.</summary>
@@ -100,9 +79,6 @@ internal sealed class ThreeDatacenters : IAsyncDisposable
     public Task KillAsync(string datacenter) => silos[datacenter].KillAsync();
 
     public Task StartAsync(string datacenter, Release release) => StartAsync(silos[datacenter], release);
-
-    /// <summary>What the datacenter's present silo has said.</summary>
-    public string LogOf(string datacenter) => silos[datacenter].ReadLog();
 
     public string File(string name) => Path.Combine(folder.FullName, name);
 

@@ -2,17 +2,14 @@ using MultiDc.Linearizability;
 
 namespace MultiDc.Upgrade.Tests;
 
-/// <summary>A program of an earlier release in dc1, and today's in dc3. They read and write the same keys, and take orders.</summary>
-internal sealed class TwoPrograms(ThreeDatacenters system, Release earlier) : IAsyncDisposable
+/// <summary>A program of the previous release in dc1, and today's in dc3. They read and write the same keys, and take orders.</summary>
+internal sealed class TwoPrograms(ThreeDatacenters system, Release previous) : IAsyncDisposable
 {
     private const int FirstClientOfToday = 1_000_000;
 
-    // An earlier release's load gives such a number to an operation that has met the empty manifest of a stopping silo.
-    private const int FirstExcusedClient = 1_000_000_000;
-
     private static readonly string[] Datacenters = ["dc1", "dc3"];
 
-    private readonly RunningProcess then = Start(system, earlier, Datacenters[0], firstClient: 1);
+    private readonly RunningProcess then = Start(system, previous, Datacenters[0], firstClient: 1);
     private readonly RunningProcess now = Start(system, Release.Today, Datacenters[1], FirstClientOfToday);
 
     /// <summary>Ends programs that run until their input ends. They must succeed.</summary>
@@ -25,7 +22,7 @@ internal sealed class TwoPrograms(ThreeDatacenters system, Release earlier) : IA
     /// <summary>Waits until the program of that release has carried out an order. Its <c>Program.cs</c> lists them.</summary>
     public Task OrderAsync(Release release, string order)
     {
-        var program = release == earlier ? then : now;
+        var program = release == previous ? then : now;
         program.WriteLine(order);
         return program.WaitForLineAsync($"done: {order}");
     }
@@ -38,16 +35,13 @@ internal sealed class TwoPrograms(ThreeDatacenters system, Release earlier) : IA
     }
 
     /// <summary>Ends both. Every operation must have succeeded, in a linearizable order.</summary>
-    /// <param name="unknownWrites">So many writes of the earlier program may have ended as unknown.</param>
-    public async Task RequireFlawlessHistoryAsync(int unknownWrites = 0)
+    public async Task RequireFlawlessHistoryAsync()
     {
         await WorkAsync();
         await FinishAsync(then, now);
         var operations = Datacenters.SelectMany(HistoryOf).ToList();
         Assert.True(operations.Count > 1000, $"only {operations.Count} operations");
-        var excused = operations.Where(static one => one is { Result: OperationResult.Unknown, Client: < FirstClientOfToday });
-        var failed = operations.Where(static one => one is { Result: not OperationResult.Ok, Client: < FirstExcusedClient });
-        Assert.Equal([], failed.Except(excused.Take(unknownWrites)));
+        Assert.DoesNotContain(operations, static one => one.Result != OperationResult.Ok);
         Assert.IsType<Linearizable>(LinearizabilityChecker.Check(operations));
     }
 
@@ -60,7 +54,7 @@ internal sealed class TwoPrograms(ThreeDatacenters system, Release earlier) : IA
     private static RunningProcess Start(ThreeDatacenters system, Release release, string datacenter, int firstClient) =>
         release.Program("load", system.ClientConfigurationOf(datacenter), system.File($"{datacenter}.ndjson"), $"{firstClient}").Start();
 
-    private Task WorkAsync() => Task.WhenAll(OrderAsync(earlier, "work 100"), OrderAsync(Release.Today, "work 100"));
+    private Task WorkAsync() => Task.WhenAll(OrderAsync(previous, "work 100"), OrderAsync(Release.Today, "work 100"));
 
     private List<Operation> HistoryOf(string datacenter)
     {

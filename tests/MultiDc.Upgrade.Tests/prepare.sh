@@ -1,30 +1,22 @@
 #!/usr/bin/env bash
 # Builds earlier releases from the repository's history, and today's MultiDc.Upgrade.Client against their libraries.
 # They are kept in ~/.cache/multidc, which may be deleted at any time. A change of the client does not build a release again.
-#   prepare.sh          builds the releases that TEST_PART needs: the latest for "gate", all of releases.txt if it is empty,
-#                       "long" or "compatibility", and none for another group
-#   prepare.sh 0.2.0    builds that one, and prints the folder with silo/, client/ and, since 0.4.0, bank/
+#   prepare.sh          builds the previous release if TEST_PART is empty, "long" or "compatibility"
+#   prepare.sh VERSION  builds that release, or "previous", and prints the folder with silo/, client/ and bank/
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 readonly here=tests/MultiDc.Upgrade.Tests client=tests/MultiDc.Upgrade.Client cache=${XDG_CACHE_HOME:-$HOME/.cache}/multidc
-readonly version=${1:-}
 
 versions() { awk '/^[0-9]/ { print $1 }' $here/releases.txt; }
 
 commit_of() { awk -v version="$1" '/^[0-9]/ && $1 == version { print $2 }' $here/releases.txt; }
 
-needed_versions() {
-    case ${TEST_PART:-} in
-        "" | long | compatibility) versions ;;
-        gate) versions | tail -n 1 ;;
-    esac
-}
-
-if [ -z "$version" ]; then
+version=${1:-previous}
+[ "$version" != previous ] || version=$(versions | tail -n 1)
+if [ $# -eq 0 ]; then
+    case ${TEST_PART:-} in "" | long | compatibility) ;; *) exit 0 ;; esac
     # Without the history, the tests are skipped and say so.
-    git cat-file -e "$(commit_of 0.1.0)^{commit}" || exit 0
-    for one in $(needed_versions); do bash $here/prepare.sh "$one"; done
-    exit
+    git cat-file -e "$(commit_of "$version")^{commit}" || exit 0
 fi
 
 commit=$(commit_of "$version")

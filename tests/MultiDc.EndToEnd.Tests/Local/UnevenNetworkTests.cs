@@ -15,18 +15,18 @@ public sealed class UnevenNetworkTests(ITestOutputHelper output)
     public Task Keys_grains_streams_and_the_bank_stay_right() => DrillAsync(Bank);
 
     [NamespacesFact]
-    public async Task They_stay_right_beside_silos_of_0_5_0()
+    public async Task They_stay_right_beside_silos_of_the_previous_release()
     {
-        var prepared = await new TestProcess("bash", Repository.PathOf("tests", "MultiDc.Upgrade.Tests", "prepare.sh"), "0.5.0").RunAsync();
-        var earlier = prepared.EnsureSuccess().Output.TrimEnd('\n');
+        var prepared = await new TestProcess("bash", Repository.PathOf("tests/MultiDc.Upgrade.Tests/prepare.sh"), "previous").RunAsync();
+        var previous = prepared.EnsureSuccess().Output.TrimEnd('\n');
 
-        // The third argument is the cluster. The application's earlier silo is in dc2, so that cached reads still cross the slow link.
+        // The third argument is the cluster. The application's previous silo is in dc2, so that cached reads still cross the slow link.
         using var folder = new TemporaryFolder();
         var mixed = folder.File("mixed-bank");
         await File.WriteAllTextAsync(
-            mixed, $"#!/bin/sh\n[ \"$3\" != dc2 ] || exec '{earlier}/bank/multidc-bank' \"$@\"\nexec '{Bank}' \"$@\"\n");
+            mixed, $"#!/bin/sh\n[ \"$3\" != dc2 ] || exec '{previous}/bank/multidc-bank' \"$@\"\nexec '{Bank}' \"$@\"\n");
         (await new TestProcess("chmod", "+x", mixed).RunAsync()).EnsureSuccess();
-        await DrillAsync(mixed, "--program", $"dc3={earlier}/silo/multidc");
+        await DrillAsync(mixed, "--program", $"dc3={previous}/silo/multidc");
     }
 
     private async Task DrillAsync(string application, params string[] upOptions)

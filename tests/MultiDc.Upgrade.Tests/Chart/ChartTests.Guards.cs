@@ -129,13 +129,13 @@ public sealed partial class ChartTests
     }
 
     [EarlierReleaseFact]
-    public async Task A_release_of_chart_0_5_0_upgrades_with_its_values_and_namespace_permissions()
+    public async Task A_release_of_the_previous_chart_upgrades_with_its_values_and_namespace_permissions()
     {
-        const string Space = "earlier";
-        const string Values = $"{SixSilos},image.tag=0.5.0,consul.enabled=true,backup.to=s3://a/b,settings.MultiDc.Backup.Keep=3d";
+        const string Space = "previous";
+        const string Values = $"{SixSilos},image.tag=pinned,consul.enabled=true,backup.to=s3://a/b,settings.MultiDc.Backup.Keep=3d";
         await CreateNamespaceOfEditorAsync(Space);
         await plane.RunAsync(
-            "helm", "install", "multidc", await EarlierChartAsync(), "-n", Space, "-f", EarlierValues(), "--set", Values, AsEditor);
+            "helm", "install", "multidc", await PreviousChartAsync(), "-n", Space, "-f", plane.ZoneValues, "--set", Values, AsEditor);
         await ScheduledAsync(Space, 6);
         var before = await TemplatesAsync();
 
@@ -154,29 +154,17 @@ public sealed partial class ChartTests
     }
 
     [EarlierReleaseFact]
-    public async Task Manifests_of_chart_0_5_0_are_updated_with_its_values_and_namespace_permissions()
+    public async Task Manifests_of_the_previous_chart_are_updated_with_its_values_and_namespace_permissions()
     {
-        const string Space = "earlier-rendered";
+        const string Space = "previous-rendered";
         await CreateNamespaceOfEditorAsync(Space);
-        foreach (var chart in new[] { await EarlierChartAsync(), ControlPlane.ChartFolder })
+        foreach (var chart in new[] { await PreviousChartAsync(), ControlPlane.ChartFolder })
         {
             var rendered = await plane.RunAsync(
-                "helm", "template", "multidc", chart, "-n", Space, "-f", EarlierValues(), "--set", SixSilos, "--skip-tests");
+                "helm", "template", "multidc", chart, "-n", Space, "-f", plane.ZoneValues, "--set", SixSilos, "--skip-tests");
             (await KubectlAsync("apply", Space, [rendered], "--as=editor")).EnsureSuccess();
         }
 
-        Assert.Equal("2 2 2", await ReplicasAsync(Space));
-    }
-
-    [EarlierReleaseFact]
-    public async Task The_admission_policy_also_guards_a_rollback_to_chart_0_5_0()
-    {
-        const string Space = "policy";
-        await plane.CreateNamespaceAsync(Space);
-        await plane.RunAsync("helm", "install", "multidc", await EarlierChartAsync(), "-n", Space, "-f", EarlierValues(), "--set", Redis);
-        await HelmAsync(Space, "upgrade", $"{SixSilos},admissionPolicy=true");
-        await Until.SeenAsync(() => ApplyAsync(Space, Redis, "--dry-run=server"), static result => result.Error.Contains("allowScaleDown"));
-        AssertRefused("set allowScaleDown=east", await RollBackAsync(Space));
         Assert.Equal("2 2 2", await ReplicasAsync(Space));
     }
 
@@ -247,20 +235,12 @@ public sealed partial class ChartTests
             static answer => answer.ExitCode == 0);
     }
 
-    private string EarlierValues()
+    private async Task<string> PreviousChartAsync()
     {
-        var path = plane.PathOf("values-0.5.0.yaml");
-        File.WriteAllLines(path, File.ReadLines(plane.ZoneValues).Where(static line => !line.Contains("admissionPolicy")));
-        return path;
-    }
-
-    private async Task<string> EarlierChartAsync()
-    {
-        var commit = Release.All.Single(static release => release.Version == "0.5.0").Commit;
-        var archive = plane.PathOf("multidc-0.5.0.tgz");
+        var archive = plane.PathOf("multidc-previous.tgz");
         await plane.RunAsync(
             "git", "-c", "safe.directory=*", "-C", Repository.PathOf(), "archive", "--prefix=multidc/", "--output", archive,
-            $"{commit}:infra/deploy/chart");
+            $"{Release.PreviousCommit}:infra/deploy/chart");
         return archive;
     }
 }

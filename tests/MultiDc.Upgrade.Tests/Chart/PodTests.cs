@@ -29,14 +29,15 @@ public sealed class PodTests(ControlPlane plane, ITestOutputHelper output) : ICl
     {
         var images = new Dictionary<string, ContainerImage>
         {
-            ["0.4.0"] = await ContainerImage.BuildAsync(folder.File("images"), await Release.EarlierAsync("0.4.0")),
+            ["previous"] = await ContainerImage.BuildAsync(folder.File("images"), await Release.PreviousAsync()),
             ["today"] = await ContainerImage.BuildAsync(folder.File("images"), Release.Today),
         };
         await using var network = await PodNetwork.CreateAsync();
         await using var redis = new TestProcess(
             "redis-server", "--bind", PodNetwork.NodeAddress, "--port", $"{redisPort}", "--requirepass", space, "--save", "").Start();
         var notes = await plane.InstallAsync(
-            space, plane.ZoneValues, "--set", "image.tag=0.4.0,consul.enabled=true,dns.enabled=true", "--set", hasRedis ? WithRedis : "");
+            space, plane.ZoneValues, "--set", "image.tag=previous,consul.enabled=true,dns.enabled=true",
+            "--set", hasRedis ? WithRedis : "");
         await CreateSecretsAsync();
         await using var kubelet = new Kubelet(plane, space, network, images, output);
         await kubelet.StartAsync();

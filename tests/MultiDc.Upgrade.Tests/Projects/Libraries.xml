@@ -8,6 +8,7 @@
     <!-- A pattern finds nothing in a release that lacks the project. -->
     <ProjectReference Include="../../src/MultiDc.Client/*.csproj;../../src/MultiDc.Linearizability/*.csproj" />
     <ProjectReference Include="../../src/MultiDc.AspNetCore/*.csproj;../../src/MultiDc.OrleansProviders/*.csproj" />
+    <ProjectReference Include="../../src/MultiDc.Orleans/*.csproj" />
     <ProjectReference Include="../MultiDc.Bank/*.csproj;../../src/samples/MultiDc.Bank/*.csproj"
                       ReferenceOutputAssembly="false" Private="false" />
   </ItemGroup>

@@ -4,11 +4,11 @@ using MultiDc.Ring;
 namespace MultiDc.Upgrade.Tests;
 
 /// <summary>
-/// A rolling upgrade from 0.4.0 or later, on one system under load. The earlier release splits a keyspace, stores a large grain state,
-/// writes a backup chain and runs global grains. Each round checks what the previous one stored, with another mix of releases.
-/// Since 0.5.0, it also uses follower commits, and leaves undelivered stream events and a pending outbox.
+/// A rolling upgrade from the previous release, on one system under load. That release splits a keyspace, stores a large grain state,
+/// writes a backup chain, runs global grains, uses follower commits, and leaves undelivered stream events and a pending outbox. Each round
+/// checks what the one before it stored, with another mix of releases.
 /// </summary>
-internal sealed class RecentReleaseUpgrade(ThreeDatacenters system, TwoPrograms programs, BankApplication bank, Release earlier)
+internal sealed class RollingUpgrade(ThreeDatacenters system, TwoPrograms programs, BankApplication bank, Release previous)
 {
     private const string Shop = "shop";
     private const int Unavailable = 5;
@@ -18,16 +18,14 @@ internal sealed class RecentReleaseUpgrade(ThreeDatacenters system, TwoPrograms 
 
     private static Release Today => Release.Today;
 
-    private bool HasStreamsAndFollowerCommits => earlier.Name != "release 0.4.0";
-
-    public static async Task RunAsync(string version)
+    public static async Task RunAsync()
     {
-        var earlier = await Release.EarlierAsync(version);
+        var previous = await Release.PreviousAsync();
         await using var system = new ThreeDatacenters { ServesConsul = true, WritesBackups = true };
-        await system.FoundAsync(earlier);
-        await using var programs = new TwoPrograms(system, earlier);
+        await system.FoundAsync(previous);
+        await using var programs = new TwoPrograms(system, previous);
         await using var bank = new BankApplication(system, "dc1", "dc2");
-        var upgrade = new RecentReleaseUpgrade(system, programs, bank, earlier);
+        var upgrade = new RollingUpgrade(system, programs, bank, previous);
 
         var before = await upgrade.FillAsync();
         var during = await upgrade.ReplaceSilosAsync(before);
@@ -40,17 +38,15 @@ internal sealed class RecentReleaseUpgrade(ThreeDatacenters system, TwoPrograms 
         var client = await system.ClientAsync("dc2");
         var shop = new KeyspaceDescriptor(Shop, 2, [new("dc1"), new("dc2"), new("dc3")]) { HasTransactions = true };
         await Until.AppliedAsync(() => client.CreateKeyspaceAsync(shop));
-        await Until.AppliedAsync(() => client.CreateKeyspaceAsync(RegisterSteps.Flags));
-        await AdvanceAsync(earlier);
-        await SplitAsync(earlier, shards: 4);
-        if (HasStreamsAndFollowerCommits)
-        {
-            await FollowerCommitSteps.TurnOnAsync(system, earlier, "default", Shop);
-            await FollowerCommitSteps.RequireInUseAsync(system, earlier);
-            await streams.BeginAsync(earlier);
-        }
 
-        await bank.StartAllAsync(earlier.Bank);
+        // A majority of these two needs the acceptor in dc3, whose store is PostgreSQL.
+        await Until.AppliedAsync(() => client.CreateKeyspaceAsync(KeyspaceDescriptor.OfRegisters("flags", [new("dc2"), new("dc3")])));
+        await AdvanceAsync(previous);
+        await SplitAsync(previous, shards: 4);
+        await FollowerCommitSteps.TurnOnAsync(system, previous, "default", Shop);
+        await FollowerCommitSteps.RequireInUseAsync(system, previous);
+        await streams.BeginAsync(previous);
+        await bank.StartAllAsync(previous.Bank);
         await bank.WorkAsync();
         return await NextPointAsync();
     }
@@ -59,38 +55,20 @@ internal sealed class RecentReleaseUpgrade(ThreeDatacenters system, TwoPrograms 
     {
         await programs.ReplaceAsync("dc3", Today);
         await AdvanceAsync(Today);
-        if (HasStreamsAndFollowerCommits)
-        {
-            await FollowerCommitSteps.RequireInUseAsync(system, earlier);
-        }
-
+        await FollowerCommitSteps.RequireInUseAsync(system, previous);
         await bank.ReplaceAsync(0, Today.Bank);
         await programs.ReplaceAsync("dc2", Today);
 
         // dc3 is the one to downgrade, because it serves Consul's API and every write to a register needs it.
-        await programs.ReplaceAsync("dc3", earlier);
-        await AdvanceAsync(earlier);
+        await programs.ReplaceAsync("dc3", previous);
+        await AdvanceAsync(previous);
         await bank.WorkAsync();
-        if (HasStreamsAndFollowerCommits)
-        {
-            await FollowerCommitSteps.RequireInUseAsync(system, Today);
-        }
-        else
-        {
-            await RequireFollowerCommitsRefusedAsync();
-        }
-
+        await FollowerCommitSteps.RequireInUseAsync(system, Today);
         await RequireRestoredAsync(before, "mixed");
         var during = await NextPointAsync();
 
         await programs.ReplaceAsync("dc1", Today);
         await programs.ReplaceAsync("dc3", Today);
-        if (!HasStreamsAndFollowerCommits)
-        {
-            // The earlier release's program keeps running, so the remaining rounds show that it can use such keyspaces.
-            await FollowerCommitSteps.TurnOnAsync(system, Today, "default", Shop);
-        }
-
         await FollowerCommitSteps.RequireInUseAsync(system, Today);
         await bank.WorkAsync();
         await bank.ReplaceAsync(1, Today.Bank);
@@ -100,30 +78,17 @@ internal sealed class RecentReleaseUpgrade(ThreeDatacenters system, TwoPrograms 
     private async Task CheckUpgradedSystemAsync(RestorePoint before, RestorePoint during)
     {
         Assert.Empty((await bank.FinishAsync()).FindProblems());
-        if (HasStreamsAndFollowerCommits)
-        {
-            await streams.TakeOverAsync(Today);
-            await streams.TakeOverAsync(earlier);
-        }
-
+        await streams.TakeOverAsync(Today);
+        await streams.TakeOverAsync(previous);
         await AdvanceAsync(Today);
         var after = await NextPointAsync();
         await SplitAsync(Today, shards: 8);
-        await AdvanceAsync(earlier);
-        await programs.OrderAsync(earlier, "tour");
+        await AdvanceAsync(previous);
+        await programs.OrderAsync(previous, "tour");
         await RequireRestoredAsync(before, "before");
         await RequireRestoredAsync(during, "during");
         await RequireRestoredAsync(after, "after");
         await programs.RequireFlawlessHistoryAsync();
-    }
-
-    private async Task RequireFollowerCommitsRefusedAsync()
-    {
-        var client = await system.ClientAsync("dc2");
-        var refused = await Until.SeenAsync(
-            () => client.AlterKeyspaceAsync(Shop, new KeyspaceChange { FollowerCommits = true }),
-            static result => result is Applied or Rejected { Reason: RejectionReason.PreconditionFailed });
-        Assert.Contains("has no follower commits", Assert.IsType<Rejected>(refused).Detail, StringComparison.Ordinal);
     }
 
     private async Task AdvanceAsync(Release program)
