@@ -104,11 +104,11 @@ internal sealed class BackupCreation(BackupWork work, string clusterId, RingVers
     /// <summary>Goes on with an unfinished backup of the same system. Returns when that began.</summary>
     private DateTimeOffset Begin()
     {
-        var plan = new Plan(BackupManifest.Format, clusterId, ring.Value, time.GetUtcNow());
+        var plan = new Plan(Plan.CurrentFormat, clusterId, ring.Value, time.GetUtcNow());
         var earlier = ReadPlan();
 
-        // A system that was founded anew can have the same name. Silos of release 0.2.0 then count the changes of its ring from the
-        // beginning. Later ones begin above the earlier revisions, so they do not know what has changed since, and all is read again.
+        // A system that was founded anew can have the same name. It begins above the earlier revisions, so it does not know what has
+        // changed since, and all is read again.
         var goesOn = earlier is not null && earlier.Format == plan.Format && earlier.ClusterId == plan.ClusterId
             && earlier.Ring <= plan.Ring;
         if (!goesOn && Directory.Exists(work.Folder.Unfinished))
@@ -334,5 +334,8 @@ internal sealed class BackupCreation(BackupWork work, string clusterId, RingVers
 
     private static string Shown(DateTimeOffset moment) => moment.ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
 
-    private sealed record Plan(int Format, string ClusterId, ulong Ring, DateTimeOffset StartedAt);
+    private sealed record Plan(int Format, string ClusterId, ulong Ring, DateTimeOffset StartedAt)
+    {
+        public const int CurrentFormat = 1;
+    }
 }

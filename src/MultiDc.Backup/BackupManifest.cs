@@ -45,15 +45,13 @@ internal sealed record BackupManifest(
     string Id, string ClusterId, DateTimeOffset StartedAt, DateTimeOffset From, DateTimeOffset To, bool IsExact,
     IReadOnlyList<KeyspaceBackup> Keyspaces)
 {
-    public const int Format = 1;
+    /// <summary>
+    /// The format that is written. All formats have the same lines. Format 2 allows a time to live of more than a day, and format 3 allows
+    /// registers and transactions.
+    /// </summary>
+    public const int Format = 3;
 
-    // The same lines, with a time to live of more than a day. Release 0.2.0 must refuse these: it would cut the time to 22 hours.
-    private const int FormatWithLongTimes = 2;
-
-    // The same lines, with a keyspace of registers or with transactions. Release 0.2.0 must refuse these: it has neither.
-    private const int FormatWithNewKinds = 3;
-
-    private static readonly TimeSpan LongestTimeOfFirstFormat = TimeSpan.FromHours(25);
+    private const int FirstFormat = 1;
 
     /// <summary>How the files of backups are written. What is missing or null in them is an error.</summary>
     public static readonly JsonSerializerOptions Json = new()
@@ -64,7 +62,7 @@ internal sealed record BackupManifest(
         RespectRequiredConstructorParameters = true,
     };
 
-    /// <summary>The roles of users. Null: they are not known. Release 0.2.0 ignores them, so they need no new format.</summary>
+    /// <summary>The roles of users. Null: they are not known.</summary>
     public IReadOnlyList<AccessRole>? Access { get; init; }
 
     public long Keys => Keyspaces.Sum(static keyspace => keyspace.Keys);
@@ -95,10 +93,7 @@ internal sealed record BackupManifest(
     public void Write(BackupFolder folder)
     {
         using var content = new MemoryStream();
-        var limit = (To > StartedAt ? To : StartedAt) + LongestTimeOfFirstFormat;
-        var format = Keyspaces.Any(static one => one.Settings.HasRegisters || one.Settings.HasTransactions) ? FormatWithNewKinds
-            : Keyspaces.Any(keyspace => keyspace.Leases.Values.Any(end => end > limit)) ? FormatWithLongTimes : Format;
-        Line(new BackupLine("backup", format, Id, ClusterId, StartedAt, From, To, IsExact, Access));
+        Line(new BackupLine("backup", Format, Id, ClusterId, StartedAt, From, To, IsExact, Access));
         foreach (var keyspace in Keyspaces)
         {
             Line(new KeyspaceLine(
@@ -134,10 +129,10 @@ internal sealed record BackupManifest(
             var lines = Encoding.UTF8.GetString(content).Split('\n');
             line = 1;
             var head = Parse<BackupLine>(lines[0], "backup");
-            if (head.Format is < Format or > FormatWithNewKinds)
+            if (head.Format is < FirstFormat or > Format)
             {
                 throw new BackupDamagedException(
-                    $"{file} has format {head.Format}, and this version of multidc reads formats {Format} to {FormatWithNewKinds}");
+                    $"{file} has format {head.Format}, and this version of multidc reads formats {FirstFormat} to {Format}");
             }
 
             if (lines is not [.., var last, ""] || !last.StartsWith("""{"type":"end",""", StringComparison.Ordinal))

@@ -26,39 +26,28 @@ internal sealed class RestoredRevisions(BackupWork work)
             >= (hasSameShards ? backup.Revisions.RevisionOf(shard) ?? backup.LastRevision : backup.LastRevision).Value);
     }
 
-    /// <summary>True if the revisions of the keyspace are too small, and the silos can raise them.</summary>
+    /// <summary>True if the revisions of the keyspace are too small.</summary>
     /// <exception cref="BackupException">It does not answer.</exception>
     public async Task<bool> MustRaiseAsync(KeyspaceBackup backup, KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
     {
-        if (keyspace.FirstIndex > backup.LastRevision.Value || (keyspace.HasRegisters
-            ? await AreRegistersAheadAsync(backup, keyspace, cancellationToken).ConfigureAwait(false)
-            : AreEnough(
-                backup, keyspace,
-                await new Retries(work.Progress)
-                    .RunAsync(
-                        () => CommonMoment.ReadRevisionsAsync(work.Client, keyspace, work.Timeout, cancellationToken), cancellationToken)
-                    .ConfigureAwait(false))))
+        if (keyspace.FirstIndex > backup.LastRevision.Value)
         {
             return false;
         }
 
-        var ring = await work.Client.GetRingAsync(cancellationToken).ConfigureAwait(false)
-            ?? throw new BackupException(BackupError.Unavailable, "no datacenter returned its ring");
-
-        // If it is unknown, ask for the reset: the silo checks again, and its refusal ends the restore.
-        if (ReleaseGate.FirstIndex.Ask(ring).Earlier is { } earlier)
+        if (keyspace.HasRegisters)
         {
-            work.Progress.Notice(
-                $"{keyspace.Name}: its revisions and fencing tokens will be smaller than those in the backup, because silo {earlier.Silo} "
-                + $"of datacenter {earlier.Datacenter} runs an earlier release. Restart all applications that use it");
-            return false;
+            return !await AreRegistersAheadAsync(backup, keyspace, cancellationToken).ConfigureAwait(false);
         }
 
-        return true;
+        var present = await new Retries(work.Progress)
+            .RunAsync(() => CommonMoment.ReadRevisionsAsync(work.Client, keyspace, work.Timeout, cancellationToken), cancellationToken)
+            .ConfigureAwait(false);
+        return !AreEnough(backup, keyspace, present);
     }
 
     /// <summary>Moves the keyspace to new shards, as a split does. Unlike a reset, this keeps the writes that arrive meanwhile.</summary>
-    /// <returns>False if the silos refuse, as those of release 0.4.0 do, or if the keyspace has registers.</returns>
+    /// <returns>False if the silos refuse, or if the keyspace has registers.</returns>
     /// <exception cref="BackupException">The keyspace does not answer, or somebody has cancelled the move.</exception>
     public async Task<bool> TryReplaceShardsAsync(KeyspaceBackup backup, KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
     {

@@ -8,7 +8,7 @@ internal interface IBindableClient
     /// <inheritdoc cref="MultiDcClient.BoundKeyspace"/>
     KeyspaceDescriptor? BoundKeyspace { get; }
 
-    /// <summary>True if all known silos can apply a batch with a <see cref="NewLease"/>.</summary>
+    /// <summary>True if a batch with a <see cref="NewLease"/> reaches the silos. An application's own client may drop it.</summary>
     bool GrantsLeasesInBatches { get; }
 
     /// <inheritdoc cref="MultiDcClient.BindToFirstKeyspace"/>

@@ -145,7 +145,7 @@ public interface IMultiDcClient
     /// <summary>Returns all entries in an interval of keys, in key order or backwards. Otherwise like <see cref="ScanAsync"/>.</summary>
     /// <param name="keyspace">The keyspace.</param>
     /// <param name="keys">The interval, such as <see cref="KeyInterval.OfPrefix(string)"/>.</param>
-    /// <param name="backwards">True to start with the last key. Silos of release 0.1.0 cannot do that.</param>
+    /// <param name="backwards">True to start with the last key.</param>
     /// <param name="timeout">The time limit for each page. Null: <see cref="MultiDcClientOptions.DefaultTimeout"/>.</param>
     /// <param name="cancellationToken">Cancels the call, which then throws <see cref="OperationCanceledException"/>.</param>
     /// <exception cref="MultiDcUnavailableException">
@@ -202,7 +202,7 @@ public interface IMultiDcClient
     TimeSpan DefaultTimeout => new MultiDcClientOptions().DefaultTimeout;
 
     /// <summary>
-    /// Counts keys. Values are not transferred, except by silos of release 0.1.0. Each page of each shard is a linearizable read, but the
+    /// Counts keys. Values are not transferred. Each page of each shard is a linearizable read, but the
     /// count is not a snapshot, see <see cref="ScanAsync"/>.
     /// </summary>
     /// <param name="keyspace">The keyspace.</param>

@@ -6,7 +6,6 @@ namespace MultiDc.Client;
 /// <summary>Writes with a time to live.</summary>
 internal sealed partial class MultiDcClient
 {
-    // The shard ends the keys by its own clock. While a silo of release 0.2.0 runs it has none, and only shared leases are left.
     private async Task<WriteResult> WriteExpiringAsync(
         string keyspace, WriteOperation operation, Deadline deadline, CancellationToken cancellationToken)
     {
@@ -21,22 +20,8 @@ internal sealed partial class MultiDcClient
             return new Rejected(RejectionReason.InvalidArgument, RegisterLimits.DescribeLack(keyspace, "times to live"));
         }
 
-        var sharing = operation is ExpiringPutOperation put && put.TimeToLive.Length <= SharedLeases.MaxLength ? put : null;
-        if (sharing is null || ReleaseGate.ShardClocks.Ask(ring.Known).IsYes)
-        {
-            var sent = ExpiringOperations.ForSilos(operation);
-            var result = await WriteAsync(keyspace, sent, deadline.Remaining, cancellationToken).ConfigureAwait(false);
-            if (result is not Rejected { Reason: RejectionReason.LeaseNotFound } || ExpiringOperations.NamesLease(operation))
-            {
-                return ExpiringOperations.ResultOf(operation, result);
-            }
-        }
-
-        return sharing is not null
-            ? await expiringPuts.PutAsync(keyspace, sharing, deadline, WriteAsync, cancellationToken).ConfigureAwait(false)
-            : new Rejected(
-                RejectionReason.InvalidArgument,
-                $"a time to live in a batch, of a counter, or of more than {SharedLeases.MaxLength.TotalHours} hours needs release 0.3.0 "
-                    + "on all silos. Upgrade the others");
+        var sent = ExpiringOperations.ForSilos(operation);
+        var result = await WriteAsync(keyspace, sent, deadline.Remaining, cancellationToken).ConfigureAwait(false);
+        return ExpiringOperations.ResultOf(operation, result);
     }
 }

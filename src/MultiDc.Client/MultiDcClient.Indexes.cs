@@ -57,10 +57,4 @@ internal sealed partial class MultiDcClient
 
         return page.Backwards ? request with { Before = last } : request with { After = last };
     }
-
-    // An earlier silo cannot even deserialize the operation.
-    private Rejected? RefusalOfTracker(WriteOperation operation) =>
-        operation is TrackOperation && ReleaseGate.Trackers.Ask(ring.Known).Earlier is { } earlier
-            ? TrackOperation.RefusalBeside(earlier)
-            : null;
 }

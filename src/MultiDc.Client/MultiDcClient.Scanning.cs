@@ -331,8 +331,6 @@ internal sealed partial class MultiDcClient
             read?.Note(reply.Revision);
             return reply.Rejection is { } rejection
                 ? throw new MultiDcUnavailableException(rejection.Reason, $"shard {shard}: {rejection.Detail}")
-                : reply.IsBackwards == next.Backwards ? reply
-                : throw new MultiDcUnavailableException(
-                    RejectionReason.Unavailable, $"shard {shard}: it is led by a silo of an earlier version, which scans forwards only");
+                : reply;
         });
 }

@@ -13,14 +13,14 @@ internal sealed partial class MultiDcClient : IBindableClient
     /// <summary>The only keyspace to which this client writes. Null if it is not bound, or not yet.</summary>
     public KeyspaceDescriptor? BoundKeyspace => bound?.Value;
 
-    public bool GrantsLeasesInBatches => ReleaseGate.LeasesInBatches.Ask(ring.Known).IsYes;
+    public bool GrantsLeasesInBatches => true;
 
     /// <summary>
     /// Returns a client that writes only to the keyspace of its first write, and never to a later one with the same name. The number of a
     /// lease means nothing there, or somebody else's lease.
     /// </summary>
     public MultiDcClient BindToFirstKeyspace() =>
-        new(links, ring, router, options, time, jitter, expiringPuts, guardedShards)
+        new(links, ring, router, options, time, jitter, guardedShards)
         {
             session = session,
             detours = detours,

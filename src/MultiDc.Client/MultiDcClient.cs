@@ -11,7 +11,7 @@ namespace MultiDc.Client;
 /// <inheritdoc cref="IMultiDcClient"/>
 internal sealed partial class MultiDcClient(
     IDatacenterLinks links, RingCache ring, ShardRouter router, MultiDcClientOptions options, TimeProvider time, Func<double> jitter,
-    ExpiringPuts? expiring = null, GuardedShards? guarded = null)
+    GuardedShards? guarded = null)
         : IMultiDcClient, IDisposable
 {
     private static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(1);
@@ -25,7 +25,6 @@ internal sealed partial class MultiDcClient(
     private bool hasPriority;
 
     // All sessions of a client share it.
-    private readonly ExpiringPuts expiringPuts = expiring ?? new(ring, time);
     private readonly GuardedShards guardedShards = guarded ?? new();
     private WatchDetours detours = new(options.Watch.ReturnPeriod, time);
     private SilentDatacenters silent = new(time);
@@ -51,7 +50,7 @@ internal sealed partial class MultiDcClient(
         ReadAsync(keyspace, key, session is null ? null : ReadLevel.Session(session), timeout, cancellationToken);
 
     public IMultiDcClient InSession(ReadSession session) =>
-        new MultiDcClient(links, ring, router, options, time, jitter, expiringPuts, guardedShards)
+        new MultiDcClient(links, ring, router, options, time, jitter, guardedShards)
         {
             session = session ?? throw new ArgumentNullException(nameof(session)),
             silent = silent,
@@ -213,11 +212,6 @@ internal sealed partial class MultiDcClient(
         if (descriptor.DescribeProblem(operation) is { } overLimit)
         {
             return Task.FromResult<WriteResult>(new Rejected(RejectionReason.InvalidArgument, overLimit));
-        }
-
-        if (RefusalOfTracker(operation) is { } unsupported)
-        {
-            return Task.FromResult<WriteResult>(unsupported);
         }
 
         if (descriptor.HasRegisters)

@@ -51,12 +51,6 @@ public static class MultiDcClientSplitExtensions
             return new(new Rejected(RejectionReason.InvalidArgument, $"{client.GetType().Name} has no Links, so it cannot split"));
         }
 
-        var ring = await client.GetRingAsync(cancellationToken).ConfigureAwait(false);
-        if (ring is not null && ReleaseGate.Splits.Ask(ring).Earlier is { } earlier)
-        {
-            return new(EarlierSilos.RefuseSplit(keyspace, EarlierSilos.Describe(earlier, ring)));
-        }
-
         WriteResult failure = new Rejected(RejectionReason.Unavailable, "no datacenter is connected");
         foreach (var datacenter in links.Datacenters.OrderBy(one => one != links.Local))
         {

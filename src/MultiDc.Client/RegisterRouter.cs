@@ -149,7 +149,7 @@ internal sealed class RegisterRouter(IDatacenterLinks links, SilentDatacenters s
         }
     }
 
-    // An application's own Orleans client can remember its cluster as it was before an upgrade. Other datacenters serve then.
+    // Orleans' manifest of the cluster can arrive late. Other datacenters serve then.
     internal static IRegisterGrain? SiloOf(IDatacenterLink link)
     {
         try

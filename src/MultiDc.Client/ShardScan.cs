@@ -86,16 +86,8 @@ internal sealed class ShardScan(ScanRequest first, Func<ScanRequest, Task<ScanRe
     {
         var next = page is null ? first : first.Backwards ? first with { Before = page.Entries[^1].Key }
             : first with { After = page.Entries[^1].Key };
-        return Within(await readPage(next with { MaxEntries = maxEntries }).ConfigureAwait(false), first.Before);
+        return await readPage(next with { MaxEntries = maxEntries }).ConfigureAwait(false);
     }
-
-    // Silos of release 0.1.0 do not know where to stop.
-    private static ScanReply Within(ScanReply page, ReadOnlyMemory<byte>? before) =>
-        before is { } end && !page.IsBackwards && page.Entries is [.., var last] && !IsLess(last, end)
-            ? page with { Entries = [.. page.Entries.TakeWhile(entry => IsLess(entry, end))], HasMore = false }
-            : page;
-
-    private static bool IsLess(KeyValueEntry entry, ReadOnlyMemory<byte> end) => entry.Key.Span.SequenceCompareTo(end.Span) < 0;
 }
 
 /// <summary>Orders keys by their bytes.</summary>

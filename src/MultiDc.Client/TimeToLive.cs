@@ -13,7 +13,7 @@ public readonly record struct TimeToLive(TimeSpan Length)
     /// <summary>The shortest time: a second.</summary>
     public static readonly TimeSpan MinLength = LeaseLimits.MinTtl;
 
-    /// <summary>The longest time: 366 days. While a silo of release 0.2.0 runs, silos accept only 22 hours.</summary>
+    /// <summary>The longest time: 366 days.</summary>
     public static readonly TimeSpan MaxLength = KeyExpiry.MaxLength;
 
     internal string? DescribeProblem() =>

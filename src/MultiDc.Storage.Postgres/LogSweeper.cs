@@ -8,7 +8,7 @@ namespace MultiDc.Storage.Postgres;
 /// </summary>
 internal sealed class LogSweeper(PostgresDatabase database, ILogger logger)
 {
-    // At most 2,000 entries or about 16 MiB. It waits for no lock, so it cannot deadlock with the compaction of an earlier release.
+    // At most 2,000 entries or about 16 MiB. It waits for no lock, so it cannot deadlock with a compaction.
     private const string StepSql = """
         WITH locked AS (
             SELECT index, octet_length(entry) AS bytes FROM multidc.log

@@ -47,8 +47,7 @@ public sealed class InMemoryMultiDc : IDisposable
         var router = new ShardRouter(
             system, options.Router, TimeProvider.System, Random.Shared.NextDouble, NullLogger<ShardRouter>.Instance);
         var ring = new RingCache(system, TimeProvider.System, NullLogger<RingCache>.Instance) { Ended = router.Ended };
-        client = new(
-            system, ring, router, options, limitClock ?? TimeProvider.System, Random.Shared.NextDouble, new ExpiringPuts(ring, time));
+        client = new(system, ring, router, options, limitClock ?? TimeProvider.System, Random.Shared.NextDouble);
         Client = CreateClient(Faults);
         Locks = new(Client, time, Random.Shared.NextDouble);
     }

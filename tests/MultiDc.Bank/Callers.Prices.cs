@@ -6,7 +6,7 @@ namespace MultiDc.Bank;
 // The cached reads of "multidc drill grains".
 internal sealed partial class Callers
 {
-    // A name selects this load, because the program of an earlier release would reject a new order.
+    // A name selects this load, because the program of the previous release may reject a new order.
     private const string BankWithPrices = "bank-with-prices";
 
     // Nothing is cached for a second after a write, so all clusters together change a price only every few seconds.

@@ -81,7 +81,7 @@ public sealed class ConnectingTests : IDisposable
     public async Task A_change_of_keyspaces_waits_for_a_leader_as_a_write_does()
     {
         var refusals = 0;
-        world.CreateKeyspace = (_, _) =>
+        world.DefineKeyspace = (_, _) =>
             Task.FromResult<WriteResult>(++refusals <= 7 ? new Rejected(RejectionReason.Unavailable, "no leader") : new Applied(new(1)));
         Assert.IsType<Applied>((await time.DriveAsync(() => client.CreateKeyspaceAsync("new", 1))).Result);
     }

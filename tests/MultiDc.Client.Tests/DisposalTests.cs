@@ -55,7 +55,7 @@ public sealed class DisposalTests
             ReadStale = static (_, _) => Never<ReadResult>(),
             ReadAtLeast = static (_, _) => Never<ReadResult>(),
             Scan = static (_, _, _) => Never<ScanReply>(),
-            CreateKeyspace = static (_, _) => Never<WriteResult>(),
+            DefineKeyspace = static (_, _) => Never<WriteResult>(),
         };
         var router = new ShardRouter(world, new(), time, static () => 0.5, NullLogger<ShardRouter>.Instance);
         using var client = new MultiDcClient(

@@ -68,8 +68,6 @@ internal sealed class FakeDatacenters : IDatacenterLinks
 
     public Func<DatacenterId, Task<RingSnapshot?>> Ring { get; set; } = static _ => Task.FromResult<RingSnapshot?>(null);
 
-    public Func<DatacenterId, KeyspaceDescriptor, Task<WriteResult>> CreateKeyspace { get; set; } = static (_, _) => Task.FromResult<WriteResult>(new Applied(new(1)));
-
     public Func<DatacenterId, KeyspaceDescriptor, Task<WriteResult>> DefineKeyspace { get; set; } = static (_, _) => Task.FromResult<WriteResult>(new Applied(new(1)));
 
     public Func<DatacenterId, string, KeyspaceChange, Task<WriteResult>> AlterKeyspace { get; set; } = static (_, _, _) => Task.FromResult<WriteResult>(new Applied(new(1)));
@@ -253,7 +251,7 @@ internal sealed class FakeDatacenters : IDatacenterLinks
             return world.Ring(datacenter);
         }
 
-        public Task<WriteResult> CreateKeyspaceAsync(KeyspaceDescriptor keyspace) => world.CreateKeyspace(datacenter, keyspace);
+        public Task<WriteResult> CreateKeyspaceAsync(KeyspaceDescriptor keyspace) => throw new NotSupportedException();
 
         public Task<WriteResult> DefineKeyspaceAsync(KeyspaceDescriptor keyspace) => world.DefineKeyspace(datacenter, keyspace);
 

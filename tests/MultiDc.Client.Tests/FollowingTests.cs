@@ -100,7 +100,7 @@ public sealed class FollowingTests : IDisposable
         Assert.Equal(RejectionReason.UnknownKeyspace, ended.Reason);
     }
 
-    /// <summary>Every lease has the number 5, as it can be on silos of release 0.2.0.</summary>
+    /// <summary>Every lease has the number 5.</summary>
     [Fact]
     public async Task A_lock_of_a_dropped_keyspace_is_lost_and_touches_no_lease_of_the_new_one()
     {

@@ -8,7 +8,7 @@ using static MultiDc.Client.Tests.FakeDatacenters;
 
 namespace MultiDc.Client.Tests;
 
-/// <summary>The handle of a keyspace, over a client that has only the members of release 0.1.0.</summary>
+/// <summary>The handle of a keyspace, over a client that implements only the required members.</summary>
 public sealed class HandleTests : IDisposable
 {
     private static readonly TimeSpan Month = TimeSpan.FromDays(30);
@@ -20,12 +20,12 @@ public sealed class HandleTests : IDisposable
 
     public HandleTests()
     {
-        var ring = RingSnapshot.Empty.WithKeyspace(new("shop", 4, [A, B, C])).WithKeyspace(new("small", 1, [A, B, C]) { MaxValueBytes = 4 })
-            with { Members = [new("silo", A, 1) { Protocol = 3 }] };
+        var ring = RingSnapshot.Empty.WithKeyspace(new("shop", 4, [A, B, C]))
+            .WithKeyspace(new("small", 1, [A, B, C]) { MaxValueBytes = 4 });
         memory.World.Ring = _ => Task.FromResult<RingSnapshot?>(ring);
         router = new(memory.World, new(), time, static () => 0.5, NullLogger<ShardRouter>.Instance);
         var cache = new RingCache(memory.World, time, NullLogger<RingCache>.Instance);
-        client = new EarlierClient(new MultiDcClient(memory.World, cache, router, new(), time, static () => 0.5));
+        client = new MinimalClient(new MultiDcClient(memory.World, cache, router, new(), time, static () => 0.5));
         shop = client.Keyspace("shop").WithTime(time);
     }
 
@@ -85,18 +85,6 @@ public sealed class HandleTests : IDisposable
         await shop.PutAsync("k", "v", default, default);
         await shop.PutAsync("k", "v", timeToLive: new(30, 0, 0, 0));
         Assert.Equal([default, default, KeyExpiry.OfLength(Month)], memory.Written.Cast<PutOperation>().Select(static put => put.Lease));
-    }
-
-    [Fact]
-    public async Task Silos_without_clocks_get_a_shared_lease_or_the_caller_hears_what_to_do()
-    {
-        memory.Refuse = static operation => KeyExpiry.IsUsedBy(operation) ? new Rejected(RejectionReason.LeaseNotFound, "no") : null;
-        Assert.NotNull(await shop.TryPutAsync("k", "v", null, TimeSpan.FromHours(22)));
-        Assert.Single(memory.Written.OfType<GrantLeaseOperation>());
-        foreach (var call in (Func<Task>[])[() => shop.PutAsync("k", "v", Month), () => shop.AddAsync("n", 1, TimeSpan.FromHours(1))])
-        {
-            Assert.Contains("needs release 0.3.0 on all silos", (await Assert.ThrowsAsync<MultiDcRejectedException>(call)).Message);
-        }
     }
 
     [Theory]

@@ -57,7 +57,7 @@ public sealed class KeyspaceTests : IDisposable
     public async Task A_creation_that_stays_unavailable_is_retried_ever_less_often()
     {
         var attempts = 0;
-        world.CreateKeyspace = (at, _) =>
+        world.DefineKeyspace = (at, _) =>
         {
             Interlocked.Add(ref attempts, at == A ? 1 : 0);
             return Task.FromResult<WriteResult>(new Rejected(RejectionReason.Unavailable, "a datacenter is down"));
@@ -105,25 +105,26 @@ public sealed class KeyspaceTests : IDisposable
     }
 
     [Fact]
-    public async Task What_earlier_silos_do_not_know_is_asked_by_a_call_they_do_not_know()
+    public async Task The_silo_chooses_the_datacenters_and_judges_the_settings()
     {
-        var (created, defined, altered) = (0, 0, 0);
-        world.CreateKeyspace = (_, keyspace) => { created++; return Task.FromResult<WriteResult>(new Applied(new(1))); };
-        world.DefineKeyspace = (_, keyspace) => { defined++; return Task.FromResult<WriteResult>(new Applied(new(1))); };
-        world.AlterKeyspace = (_, _, _) => { altered++; return Task.FromResult<WriteResult>(new Rejected(RejectionReason.UnknownKeyspace, "none")); };
-        Assert.IsType<Applied>(await client.CreateKeyspaceAsync(new KeyspaceDescriptor("new", 1, default)));
-        Assert.IsType<Applied>(await client.CreateKeyspaceAsync(new KeyspaceDescriptor("new", 1, default) { MaxValueBytes = 1 }));
-        Assert.IsType<Applied>(await client.CreateKeyspaceAsync(KeyspaceDescriptor.OfRanges("new", [])));
-        Assert.IsType<Rejected>(await client.CreateKeyspaceAsync(new KeyspaceDescriptor("new", 1, [A]) { Survives = SurvivalGoal.Silo }));
-        Assert.IsType<Rejected>(await client.AlterKeyspaceAsync("new", new()));
-        Assert.Equal((1, 2, 1), (created, defined, altered));
+        var asked = new List<KeyspaceDescriptor>();
+        var refusal = new Rejected(RejectionReason.InvalidArgument, "no");
+        world.DefineKeyspace = (_, keyspace) =>
+        {
+            asked.Add(keyspace);
+            return Task.FromResult<WriteResult>(refusal);
+        };
+
+        Assert.Equal(refusal, await client.CreateKeyspaceAsync("new", 0));
+
+        Assert.Empty(Assert.Single(asked).Datacenters);
         Assert.Equal(["orders", "ranges"], (await client.ListKeyspacesAsync())!.Select(static k => k.Name));
     }
 
     [Fact]
     public async Task A_created_keyspace_is_known_at_once_even_if_the_local_datacenter_lags()
     {
-        world.CreateKeyspace = static (at, _) =>
+        world.DefineKeyspace = static (at, _) =>
             Task.FromResult<WriteResult>(at == A ? new Rejected(RejectionReason.Unavailable, "no leader") : new Applied(new(1)));
         var changed = ring.WithKeyspace(new("new", 1, [A, B, C]));
         world.Ring = at => Task.FromResult<RingSnapshot?>(at == A ? ring : changed);

@@ -166,15 +166,15 @@ public sealed class MultiDcClientTests : IDisposable
     [Fact]
     public async Task A_keyspace_that_may_have_been_created_is_not_told_as_rejected()
     {
-        world.CreateKeyspace = static (at, _) => at == A
+        world.DefineKeyspace = static (at, _) => at == A
             ? Task.FromException<WriteResult>(new TimeoutException())
             : Task.FromResult<WriteResult>(new Rejected(RejectionReason.Unavailable, "no leader"));
         Assert.IsType<Unknown>(await client.CreateKeyspaceAsync("new", 1));
-        world.CreateKeyspace = static (at, _) => at == A
+        world.DefineKeyspace = static (at, _) => at == A
             ? Task.FromResult<WriteResult>(new Unknown("late"))
             : Task.FromResult<WriteResult>(new Rejected(RejectionReason.Overloaded, "others"));
         Assert.IsType<Unknown>(await client.CreateKeyspaceAsync("new", 1));
-        world.CreateKeyspace = static (at, _) => at == A
+        world.DefineKeyspace = static (at, _) => at == A
             ? Task.FromException<WriteResult>(new TimeoutException())
             : Task.FromResult<WriteResult>(new Applied(new(5)));
         Assert.IsType<Applied>(await client.CreateKeyspaceAsync("new", 1));
@@ -185,7 +185,7 @@ public sealed class MultiDcClientTests : IDisposable
     public async Task A_datacenter_that_is_down_does_not_turn_the_refusal_of_a_keyspace_into_an_unknown_outcome()
     {
         world.Down.Add(A);
-        world.CreateKeyspace = static (at, _) => at == A
+        world.DefineKeyspace = static (at, _) => at == A
             ? Task.FromException<WriteResult>(new TimeoutException())
             : Task.FromResult<WriteResult>(new Rejected(RejectionReason.Unavailable, "no answer from a"));
         var (result, _) = await time.DriveAsync(() => client.CreateKeyspaceAsync("new", 1));

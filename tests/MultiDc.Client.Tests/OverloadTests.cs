@@ -4,7 +4,7 @@ using MultiDc.Grains;
 namespace MultiDc.Client.Tests;
 
 /// <summary>
-/// What a program of release 0.1.0 calls is what it called then: none of its calls goes to a member that came later and might mean
+/// The basic calls must not bind to a newer overload that might mean
 /// something else. The compiler chose the members when it compiled this file.
 /// </summary>
 public sealed class OverloadTests
@@ -56,7 +56,7 @@ public sealed class OverloadTests
 
     [Theory]
     [MemberData(nameof(Calls), DisableDiscoveryEnumeration = true)]
-    public void A_call_of_release_0_1_0_goes_to_the_member_of_release_0_1_0(Expression<Func<object>> call, Type declaring, Type[] types)
+    public void A_basic_call_binds_to_the_basic_member(Expression<Func<object>> call, Type declaring, Type[] types)
     {
         var method = ((MethodCallExpression)call.Body).Method;
         Assert.Equal(declaring, method.DeclaringType);

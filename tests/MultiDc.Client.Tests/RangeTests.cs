@@ -24,9 +24,6 @@ public sealed class RangeTests : IDisposable
         RingSnapshot.Empty.WithKeyspace(KeyspaceDescriptor.OfRanges("ranges", [Bytes("g"), Bytes("p")], [A, B, C]))
             .WithKeyspace(new("hashes", 5, [A, B, C]));
 
-    // Whether silos are of release 0.1.0.
-    private bool isEarlier;
-
     public RangeTests()
     {
         world.Ring = _ => Task.FromResult<RingSnapshot?>(ring);
@@ -47,14 +44,11 @@ public sealed class RangeTests : IDisposable
     public void Dispose() => router.Dispose();
 
     [Theory]
-    [InlineData("ranges", false)]
-    [InlineData("hashes", false)]
-    [InlineData("ranges", true)]
-    [InlineData("hashes", true)]
+    [InlineData("ranges")]
+    [InlineData("hashes")]
     [Trait("Tier", "cluster")]
-    public async Task A_range_is_scanned_and_counted_whatever_the_silos_know(string keyspace, bool isEarlier)
+    public async Task A_range_is_scanned_and_counted(string keyspace)
     {
-        this.isEarlier = isEarlier;
         var random = new Random(5);
         string[] ends = ["", "a", "a\0", "b", "g", "g0", "g00", "g\u007f", "p", "q5", "zz"];
         for (var i = 0; i < 3000; i++)
@@ -71,10 +65,7 @@ public sealed class RangeTests : IDisposable
             Assert.Equal(expected, await ReadAsync(keyspace, range));
             Assert.Equal(expected.Length, await client.CountAsync(keyspace, range));
             Assert.All(expected, key => Assert.True(range.Contains(Bytes(key))));
-            if (!isEarlier)
-            {
-                Assert.Equal(expected.Reverse(), await ReadAsync(keyspace, range, backwards: true));
-            }
+            Assert.Equal(expected.Reverse(), await ReadAsync(keyspace, range, backwards: true));
         }
 
         Assert.Throws<ArgumentException>(static () => KeyInterval.Between("a", ""));
@@ -86,15 +77,6 @@ public sealed class RangeTests : IDisposable
             Assert.Equal(expected, await ReadAsync(keyspace, KeyInterval.OfPrefix(prefix)));
             Assert.Equal(expected.Length, await client.CountAsync(keyspace, KeyInterval.OfPrefix(prefix)));
         }
-    }
-
-    [Fact]
-    public async Task A_silo_that_scans_forwards_only_gives_no_wrong_answer()
-    {
-        keys.UnionWith(["a", "h"]);
-        isEarlier = true;
-        var exception = await Assert.ThrowsAsync<MultiDcUnavailableException>(() => ReadAsync("ranges", KeyInterval.All, backwards: true));
-        Assert.Contains("an earlier version, which scans forwards only", exception.Message);
     }
 
     [Fact]
@@ -110,12 +92,9 @@ public sealed class RangeTests : IDisposable
         Assert.Empty(await ReadAsync("ranges", KeyInterval.Between("i", "h")));
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_range_is_deleted_and_nothing_else(bool isEarlier)
+    [Fact]
+    public async Task A_range_is_deleted_and_nothing_else()
     {
-        this.isEarlier = isEarlier;
         for (var i = 0; i < 2500; i++)
         {
             keys.Add($"cart/{i}");
@@ -189,8 +168,7 @@ public sealed class RangeTests : IDisposable
     [Fact]
     public async Task Clients_of_others_can_do_the_same()
     {
-        // What a client of release 0.1.0 implements.
-        IMultiDcClient others = new EarlierClient(client);
+        IMultiDcClient others = new MinimalClient(client);
         keys.UnionWith(["a", "cart/1", "cart/2", "cart/3", "d"]);
         Assert.Equal(["cart/3", "cart/2"], await others.ScanRangeAsync("hashes", KeyInterval.Between("cart/2", "d"), backwards: true)
             .Select(static entry => entry.KeyText()).ToListAsync());
@@ -219,15 +197,12 @@ public sealed class RangeTests : IDisposable
                 && (request.After is not { } after || key.AsSpan().SequenceCompareTo(after.Span) > 0))];
         }
 
-        if (!isEarlier)
-        {
-            all = [.. all.Where(key => request.Before is not { } before || key.AsSpan().SequenceCompareTo(before.Span) < 0)];
-            all = request.Backwards ? [.. all.Reverse()] : all;
-        }
+        all = [.. all.Where(key => request.Before is not { } before || key.AsSpan().SequenceCompareTo(before.Span) < 0)];
+        all = request.Backwards ? [.. all.Reverse()] : all;
 
         var page = all.Take(Math.Min(request.MaxEntries, 100)).Select(static key => new KeyValueEntry(key, default, new(1), new(1), 1))
             .ToArray();
-        return new(page, all.Length > page.Length, null) { IsBackwards = !isEarlier && request.Backwards };
+        return new(page, all.Length > page.Length, null) { IsBackwards = request.Backwards };
     }
 
     private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);

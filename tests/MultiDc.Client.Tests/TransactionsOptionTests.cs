@@ -33,28 +33,14 @@ public sealed class TransactionsOptionTests : IDisposable
     public void Dispose() => router.Dispose();
 
     [Fact]
-    public async Task No_silo_is_asked_while_the_ring_lists_an_earlier_one()
+    public async Task They_are_turned_on_at_creation_or_later()
     {
-        var before = ring = ring.WithMembersOf(B, [new("old", B, 1) { Protocol = 2 }]);
-        Assert.All(await TurnOnBothWaysAsync(), static result => Assert.Contains(
-            "silo old of datacenter b runs an earlier release, which has no transactions", Assert.IsType<Rejected>(result).Detail));
-        Assert.Same(before, ring);
-
-        ring = ring.WithMembersOf(B, [new("old", B, 1) { Protocol = 3 }]);
         Assert.All(await TurnOnBothWaysAsync(), static result => Assert.IsType<Applied>(result));
         Assert.Equal([true, true], ring.Keyspaces.Select(static keyspace => keyspace.HasTransactions));
     }
 
     [Fact]
-    public async Task An_earlier_silo_that_overlooks_the_option_is_not_believed()
-    {
-        world.AlterKeyspace = (_, _, _) => Adopt(ring);
-        world.DefineKeyspace = (_, keyspace) => Adopt(ring.WithKeyspace(keyspace with { HasTransactions = false }));
-        Assert.All(await TurnOnBothWaysAsync(), static result => Assert.Contains("no transactions", Assert.IsType<Unknown>(result).Detail));
-    }
-
-    [Fact]
-    public async Task A_ring_that_an_earlier_silo_has_passed_on_gives_way_to_the_whole_one()
+    public async Task A_ring_that_lacks_the_option_gives_way_to_the_whole_one()
     {
         var whole = ring.WithChange("bank", TurnOn);
         var passedOn = ring = whole with { Keyspaces = [Bank] };
@@ -73,25 +59,6 @@ public sealed class TransactionsOptionTests : IDisposable
         Assert.Contains("else branch", RefusalOf(await client.BatchAsync("bank", [When.Exists("a")], [Do.Delete("b")], [Do.Get("a")])));
         Assert.Empty(world.Writes);
         Assert.IsType<Applied>(await PutAsync(16));
-    }
-
-    [Fact]
-    public async Task An_earlier_silo_cannot_silently_ignore_follower_commits_either()
-    {
-        var on = new KeyspaceChange { FollowerCommits = true };
-        world.AlterKeyspace = (_, _, _) => Adopt(ring);
-        world.DefineKeyspace = (_, keyspace) => Adopt(ring.WithKeyspace(keyspace with { HasFollowerCommits = false }));
-        Assert.IsType<Unknown>(await client.AlterKeyspaceAsync("bank", on));
-        Assert.IsType<Unknown>(await client.CreateKeyspaceAsync(on.ApplyTo(new("new", 2, default))));
-
-        ring = ring.WithMembersOf(B, [new("old", B, 1) { Protocol = 4 }]);
-        Assert.Contains("no follower commits", RefusalOrNull(await client.AlterKeyspaceAsync("bank", on)));
-        Assert.Contains("no follower commits", RefusalOrNull(await client.CreateKeyspaceAsync(on.ApplyTo(new("other", 2, default)))));
-
-        ring = ring.WithChange("bank", on);
-        Assert.IsType<Unknown>(await client.AlterKeyspaceAsync("bank", new() { FollowerCommits = false }));
-
-        static string? RefusalOrNull(WriteResult result) => (result as Rejected)?.Detail;
     }
 
     private static string RefusalOf(WriteResult result)

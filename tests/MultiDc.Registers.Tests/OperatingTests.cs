@@ -28,11 +28,11 @@ public sealed class OperatingTests
         await UntilAsync("the system survives a loss", async () => (await VerdictAsync()).Survives, "True");
         await UntilAsync("the silo is healthy", HealthAsync, "Healthy");
 
-        // Clients of release 0.2.0 take it for a keyspace with one shard.
+        // A caller that takes it for a keyspace with one shard is told otherwise.
         var replica = Find<IReplicaGrain>("dc1", "flags/0@dc1");
         var read = Assert.IsType<ReadRejected>(await replica.ReadAsync(new("k"u8.ToArray(), TimeSpan.FromSeconds(5))));
         Assert.Equal(RejectionReason.InvalidArgument, read.Reason);
-        Assert.Contains("has registers, and needs a client of release 0.3.0", read.Detail);
+        Assert.Contains("has registers, so it has no Raft replicas", read.Detail);
         var opened = await replica.OpenSessionAsync(new(TimeSpan.FromSeconds(5)));
         Assert.Contains("InvalidArgument", $"{opened}");
 

@@ -1,4 +1,5 @@
 using System.Text;
+using MultiDc.Testing.Tools;
 
 namespace MultiDc.Registers.Tests;
 
@@ -78,12 +79,10 @@ public sealed class RingTests
 
     [Fact]
     [Trait("Check", "true")]
-    public void The_ring_is_in_format_8_only_while_it_has_registers()
+    public void Registers_are_stored_and_format_8_is_read()
     {
-        Assert.Equal(Golden, TextOf(Begun));
+        Assert.Equal(StoredRings.InCurrentFormat(Golden), TextOf(Begun));
         Assert.Equal(Begun, RingSnapshotJson.Deserialize(Encoding.UTF8.GetBytes(Golden)));
-        Assert.StartsWith("""{"format":8,""", TextOf(Begun.WithDropped("flags", null, DateTimeOffset.UnixEpoch)));
-        Assert.StartsWith("""{"format":4,""", TextOf(Begun.WithoutKeyspace("flags", null)));
     }
 
     [Theory]

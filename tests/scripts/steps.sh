@@ -96,7 +96,7 @@ build() {
     echo "built in $((SECONDS - began)) s"
 }
 
-# Scripts of release 0.2.0 are older than this check.
+# Only the scripts that were added after this commit are checked.
 lint_scripts() {
     local scripts
     if command -v shellcheck >/dev/null && scripts=$(git diff --name-only --diff-filter=A 23f2010 -- '*.sh' 2>/dev/null); then

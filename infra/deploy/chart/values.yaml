@@ -6,7 +6,7 @@ enabled: true
 image:
   # Required: your build of infra/deploy/Containerfile.
   repository: ""
-  # Default: the chart's appVersion. The tag of a 0.4 image must begin with "0.4.", because that release needs other settings.
+  # Default: the chart's appVersion.
   tag: ""
   pullPolicy: IfNotPresent
   pullSecrets: []

@@ -5,8 +5,7 @@ using MultiDc.Client;
 namespace MultiDc.Backup.Chains;
 
 /// <summary>Gathers what a chain gets, cuts it into segments, and uploads these in order.</summary>
-internal sealed class ChainLog(ChainWork work, ChainName name, ChainHead? head, WatchToken start, ChainLeases leases, bool hasTransactions)
-    : IDisposable
+internal sealed class ChainLog(ChainWork work, ChainName name, ChainHead? head, WatchToken start, ChainLeases leases) : IDisposable
 {
     private const int FullBytes = 4 * 1024 * 1024;
 
@@ -181,7 +180,7 @@ internal sealed class ChainLog(ChainWork work, ChainName name, ChainHead? head, 
     {
         lock (gate)
         {
-            var segment = new Segment(from, Position, parts, Scan, leases.Take(), previous, hasTransactions ? seen : null, point)
+            var segment = new Segment(from, Position, parts, Scan, leases.Take(), previous, seen, point)
             {
                 Changes = changes.WrittenMemory,
                 HasStreams = hasStreams,

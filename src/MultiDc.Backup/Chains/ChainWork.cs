@@ -34,7 +34,7 @@ internal interface IChainObserver
 
 /// <summary>What a point tells about its system.</summary>
 internal sealed record SystemView(
-    IReadOnlyList<KeyspaceDescriptor> Keyspaces, IReadOnlyList<AccessRole>? Roles, bool TellsTransactions, RingVersion Ring);
+    IReadOnlyList<KeyspaceDescriptor> Keyspaces, IReadOnlyList<AccessRole>? Roles, RingVersion Ring);
 
 /// <summary>A chain cannot go on. Only a new one can have further points.</summary>
 internal sealed class ChainEndedException(string message) : Exception(message);
@@ -71,7 +71,7 @@ internal sealed class ChainWork(SystemWork source, Bucket bucket, Spool spool, s
     /// <summary>Limits how fast chains are read back.</summary>
     public RateLimit ReadBackRate { get; init; } = source.Rate;
 
-    public SystemView View { get; private set; } = new([], null, false, default);
+    public SystemView View { get; private set; } = new([], null, default);
 
     /// <summary>See <see cref="ChainName.System"/>.</summary>
     public string SystemId { get; set; } = "";
@@ -103,7 +103,7 @@ internal sealed class ChainWork(SystemWork source, Bucket bucket, Spool spool, s
             source.Progress.Notice(notice);
         }
 
-        View = new(keyspaces, roles, ReleaseGate.TransactionsInWatches.Ask(ring).IsYes, ring.Version);
+        View = new(keyspaces, roles, ring.Version);
     }
 
     /// <summary>Reads the system's keyspaces, checks the bucket, and finds the system's id there.</summary>

@@ -23,7 +23,6 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
     private readonly KeyspaceReader reader = new(work.Source, keyspace);
     private readonly ChainLeases leases = new(work.Source, keyspace, head?.Last.Leases);
     private readonly ulong[] lastChanges = new ulong[keyspace.ShardCount];
-    private readonly bool isTold = work.View.TellsTransactions;
     private readonly DateTimeOffset startedAt = work.Time.GetUtcNow();
     private ChainLog? opened;
     private ChainPoint? written;
@@ -82,7 +81,7 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
     /// <summary>Ends the chain after one more point.</summary>
     public void Finish() => finishing.TrySetResult();
 
-    /// <summary>Returns when the chain is finished, or when another writer must go on because silos were upgraded.</summary>
+    /// <summary>Returns when the chain is finished.</summary>
     /// <exception cref="ChainEndedException">No writer can go on.</exception>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -92,7 +91,7 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
             await (head is null ? TakeTurnAsync(cancellationToken) : Task.CompletedTask).ConfigureAwait(false);
             var start = head?.Last.To ?? (keyspace.HasRegisters ? WatchToken.OfAllShards(keyspace.Group, [default])
                 : (await Watch(null, cancellationToken).FirstAsync(cancellationToken).ConfigureAwait(false)).Token);
-            using var log = new ChainLog(work, name, head, start, leases, isTold);
+            using var log = new ChainLog(work, name, head, start, leases);
             opened = log;
             await WriteAsync(log, cancellationToken).ConfigureAwait(false);
         }
@@ -118,7 +117,7 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
         using var late = new CancellationTokenSource(Timeout.InfiniteTimeSpan, work.Time);
         using var registration = cancellationToken.Register(() => late.CancelAfter(Grace));
         await (head is null ? log.CutAsync(null, cancellationToken) : Task.CompletedTask).ConfigureAwait(false);
-        var finder = new PointFinder(work, log, isTold, head?.AfterCut);
+        var finder = new PointFinder(work, log, head?.AfterCut);
         var uploading = log.UploadAsync(NoteStored, late.Token);
         var watching = keyspace.HasRegisters ? Task.Delay(Timeout.Infinite, stopping.Token) : WatchAsync(log, finder, stopping.Token);
         var scanning = log.Scan.IsDone ? Task.CompletedTask : ScanAsync(log, stopping.Token);
@@ -145,7 +144,8 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
 
     // A silo waits for a running watch without a limit, because a new chain could not watch either.
     private IAsyncEnumerable<WatchBatch> Watch(WatchToken? after, CancellationToken cancellationToken) =>
-        reader.WatchAsync(after, isTold, work.Observer is null || after is null ? work.Source.Timeout * 4 : null, cancellationToken);
+        reader.WatchAsync(
+            after, tellsTransactions: true, work.Observer is null || after is null ? work.Source.Timeout * 4 : null, cancellationToken);
 
     private static ChainEndedException Gone() => new("the keyspace was dropped, or has other shards");
 
@@ -193,7 +193,7 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
 
     private async Task MakePointsAsync(ChainLog log, PointFinder finder, Task scanning, CancellationToken cancellationToken)
     {
-        while (isTold == work.View.TellsTransactions)
+        while (true)
         {
             var period = Task.Delay(work.PointEvery, work.Time, cancellationToken);
             var (isScanned, isLast) = (scanning.IsCompleted, name.Kind != ChainKind.Continuous || finishing.Task.IsCompleted);

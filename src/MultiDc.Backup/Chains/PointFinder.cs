@@ -8,9 +8,8 @@ internal sealed record FoundPoint(DateTimeOffset From, DateTimeOffset To, ExactC
 /// <summary>Chooses the revisions of a chain's next point, and waits until the log has them.</summary>
 /// <param name="work">The system.</param>
 /// <param name="log">The chain.</param>
-/// <param name="isTold">True if the watch tells transactions.</param>
 /// <param name="afterCut">The parts of transactions after an earlier point. Null if they are not known.</param>
-internal sealed class PointFinder(ChainWork work, ChainLog log, bool isTold, List<SeenPart>? afterCut)
+internal sealed class PointFinder(ChainWork work, ChainLog log, List<SeenPart>? afterCut)
 {
     public const int MaxSeenParts = 300_000;
 
@@ -22,7 +21,7 @@ internal sealed class PointFinder(ChainWork work, ChainLog log, bool isTold, Lis
     private static readonly TimeSpan PauseEvery = TimeSpan.FromMinutes(5);
 
     private readonly Lock gate = new();
-    private List<SeenPart>? seen = isTold ? afterCut : null;
+    private List<SeenPart>? seen = afterCut;
     private (long At, TimeSpan Wait) paused;
     private BackupException? failure;
     private bool hasAnnouncedPauses;
@@ -54,7 +53,7 @@ internal sealed class PointFinder(ChainWork work, ChainLog log, bool isTold, Lis
                 : failure is null ? null : throw new BackupException(failure.Error, failure.Message);
         }
 
-        Change(parts => parts ?? (isTold && !keyspace.HasTransactions ? [] : null));
+        Change(parts => parts ?? (keyspace.HasTransactions ? null : []));
         var least = ExactCut.Later(before, await ReadRevisionsAsync().ConfigureAwait(false));
         var to = work.Time.GetUtcNow();
         await ReachAsync(least, cancellationToken).ConfigureAwait(false);
@@ -113,7 +112,7 @@ internal sealed class PointFinder(ChainWork work, ChainLog log, bool isTold, Lis
         ExactCut? cut = null;
         var retryWait = failure is null ? 3 * work.PointEvery : 2 * paused.Wait;
         failure = null;
-        Change(_ => isTold ? [] : null);
+        Change(static _ => []);
         try
         {
             var moment = await CommonMoment.FindAsync(work.Source.Client, [keyspace], work.Source.Timeout, work.Time, cancellationToken)
@@ -149,7 +148,7 @@ internal sealed class PointFinder(ChainWork work, ChainLog log, bool isTold, Lis
     {
         lock (gate)
         {
-            return isTold ? seen?.ToArray() : [];
+            return seen?.ToArray();
         }
     }
 

@@ -72,20 +72,11 @@ internal sealed record SystemIdentity(string System, int Candidates, string? Dou
             return null;
         }
 
-        var ring = await work.Client.GetRingAsync(cancellationToken).ConfigureAwait(false)
-            ?? throw new BackupException(BackupError.Unavailable, "no datacenter returned its ring");
-        if (!ReleaseGate.BackupIdentity.Ask(ring).IsYes)
-        {
-            return null;
-        }
-
         var request = new GrainRequest<IBackupIdentityGrain, Answer>(
             links.Local, static async grain => new(await grain.ReadBackupIdentityAsync().ConfigureAwait(false), null),
             static answer => answer.Failure, static failure => new(null, failure))
         {
             IsRead = true,
-            DescribeEarlier = static datacenter =>
-                new Rejected(RejectionReason.Unavailable, $"datacenter {datacenter} does not know the call"),
         };
         return async stop =>
         {

@@ -179,7 +179,7 @@ internal sealed class ShardChanges(SystemWork work, KeyspaceDescriptor keyspace,
     {
         lock (gate)
         {
-            // Silos up to release 0.4.0 also return puts. Locks come and go, and are never restored.
+            // Locks come and go, and are never restored.
             foreach (var change in batch.Events)
             {
                 if (change.Entry is null && IsAfterStart(change.Key, batch.Revision) && !HeldLocks.IsPlace(change.Key.Span))

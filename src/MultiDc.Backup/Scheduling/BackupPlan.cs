@@ -9,7 +9,7 @@ namespace MultiDc.Backup.Scheduling;
 /// <summary><see cref="BackupSettings"/>, after they were checked.</summary>
 internal sealed record BackupPlan(BackupAddress Address, Func<IBackupStore> Open, ObjectCodec Codec)
 {
-    // Silos of earlier releases allow a point of transactions only every five minutes.
+    // A point that must pause writes is taken only every five minutes.
     private static readonly TimeSpan Lateness = TimeSpan.FromMinutes(10);
 
     private const long UsualReadBackRate = 20_000_000;
@@ -91,7 +91,7 @@ internal sealed record BackupPlan(BackupAddress Address, Func<IBackupStore> Open
     public DateTimeOffset DueAfter(DateTimeOffset begunAt) =>
         begunAt + Every - (At is { } at ? TimeSpan.FromTicks((begunAt - DateTimeOffset.UnixEpoch - at).Ticks % Every.Ticks) : default);
 
-    // Earlier releases started with these settings, so they must not stop a silo.
+    // These settings are ambiguous but valid, so they must not stop a silo.
     private BackupPlan WithWarningAbout(BackupSettings settings)
     {
         const string Remedy = "Write it like 30d or 30m, and restart the silo";

@@ -90,9 +90,7 @@ internal sealed partial class BackupService : BackgroundService, IBackupReporter
 
     private async Task ServeAsync(BackupPlan plan, BackupMonitor monitor, LockPlace place, string keyspace, CancellationToken stopping)
     {
-        // Silos take this lock by themselves, so it must not rule out a downgrade.
-        var locks = services.GetRequiredService<IMultiDcLocks>()
-            .With(new() { Keyspace = keyspace, TimeToLive = LockLife, GrantsLeaseSeparately = true });
+        var locks = services.GetRequiredService<IMultiDcLocks>().With(new() { Keyspace = keyspace, TimeToLive = LockLife });
         await locks.GetHolderAsync(LockName, stopping).ConfigureAwait(false);
         monitor.OnProblem(this, null);
 

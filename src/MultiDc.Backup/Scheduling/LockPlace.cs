@@ -16,7 +16,7 @@ internal sealed class LockPlace(IMultiDcClient client, string configured, bool i
 
     private bool IsFixed => isDeclared || configured != Default;
 
-    /// <summary>The keyspace "default" always wins if it exists, because silos of release 0.5.0 and earlier take the lock there.</summary>
+    /// <summary>The keyspace "default" always wins if it exists, because silos of release 0.6.0 take the lock there.</summary>
     public string Choose(IReadOnlyList<KeyspaceDescriptor> keyspaces) =>
         IsFixed || keyspaces.Any(static keyspace => keyspace.Name == Default) ? configured : Fallback;
 

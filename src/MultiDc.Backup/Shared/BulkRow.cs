@@ -36,7 +36,7 @@ internal readonly record struct BulkRow(WriteOperation Operation, long Line = 0,
     public static WriteOperation IfUnchanged(BulkRow[] rows) => RequestOf(
         rows, Array.ConvertAll(rows, static row => Compare.ModifyRevision(row.Operation.Key, CompareRelation.Equal, row.Present)));
 
-    /// <summary>The request that writes rows on conditions. Silos of release 0.2.0 take a time to live only outside of batches.</summary>
+    /// <summary>The request that writes rows on conditions.</summary>
     public static WriteOperation RequestOf(BulkRow[] rows, Compare[] conditions) => rows is [{ Operation: ExpiringPutOperation put }]
         ? put with { If = conditions.FirstOrDefault() }
         : BatchOperation.Of(conditions, rows.Select(static row => row.Operation));

@@ -14,9 +14,6 @@ internal record GrainRequest<TGrain, TReply>(
     where TGrain : class, IGrainWithStringKey
     where TReply : class
 {
-    /// <summary>Says that the silos of a datacenter are of release 0.1.0, and have no such grain.</summary>
-    public Func<DatacenterId, WriteResult> DescribeEarlier { get; init; } = static one => ForgetSiloReply.NotSupported(one).Failure!;
-
     /// <summary>True if the request changes nothing. Then a missing answer leaves nothing unknown.</summary>
     public bool IsRead { get; init; }
 
@@ -40,15 +37,10 @@ internal record GrainRequest<TGrain, TReply>(
 
     private async Task<TReply> AskAnyAsync(IDatacenterLinks? links, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        var (grains, earlier) = FindGrains(links);
-        if (earlier is [var first, ..] && (first == Datacenter || grains.Count == 0))
-        {
-            return Failed(DescribeEarlier(first));
-        }
-
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         deadline.CancelAfter(timeout);
         TReply? unknown = null;
+        var grains = FindGrains(links);
         var last = Failed(new Rejected(RejectionReason.Unavailable, "no datacenter is connected"));
         foreach (var (asked, grain) in grains)
         {
@@ -86,10 +78,10 @@ internal record GrainRequest<TGrain, TReply>(
         return unknown ?? last;
     }
 
-    // The datacenter itself comes first. "Earlier" are those whose silos are of release 0.1.0, and have no such grain.
-    private (List<(DatacenterId Datacenter, TGrain Grain)> Grains, List<DatacenterId> Earlier) FindGrains(IDatacenterLinks? links)
+    // The datacenter itself comes first.
+    private List<(DatacenterId Datacenter, TGrain Grain)> FindGrains(IDatacenterLinks? links)
     {
-        var (grains, earlier) = (new List<(DatacenterId, TGrain)>(), new List<DatacenterId>());
+        var grains = new List<(DatacenterId, TGrain)>();
         foreach (var datacenter in (links?.Datacenters ?? []).OrderBy(one => one == Datacenter ? 0 : 1))
         {
             try
@@ -103,11 +95,11 @@ internal record GrainRequest<TGrain, TReply>(
             }
             catch (ArgumentException)
             {
-                earlier.Add(datacenter);
+                // Orleans does not know the grain there yet. Another datacenter may serve, and otherwise the caller is told so.
             }
         }
 
-        return (grains, earlier);
+        return grains;
     }
 }
 
@@ -117,11 +109,5 @@ internal static class AccessRequest
     public static GrainRequest<IAccessGrain, TReply> Of<TReply>(
         IDatacenterLinks? links, Func<IAccessGrain, Task<TReply>> ask, Func<TReply, WriteResult?> failureOf,
         Func<WriteResult, TReply> failed, bool isRead = false)
-        where TReply : class => new(links?.Local ?? default, ask, failureOf, failed)
-        {
-            IsRead = isRead,
-            DescribeEarlier = static datacenter => new Rejected(
-                RejectionReason.PreconditionFailed,
-                $"the silos of datacenter {datacenter} run release 0.1.0, which does not support users. Upgrade them first"),
-        };
+        where TReply : class => new(links?.Local ?? default, ask, failureOf, failed) { IsRead = isRead };
 }

@@ -4,8 +4,7 @@ namespace MultiDc;
 
 /// <summary>
 /// The time to live of a key, in the place of a lease's id. A write carries a length, and the shard stores a deadline on its own clock. No
-/// log index is that large. So a silo of release 0.2.0 finds no such lease and rejects the write. It would ignore a new field, and keep the
-/// key for ever.
+/// log index is that large. A stored command without the shard's clock finds no such lease.
 /// </summary>
 /// <remarks>The bits are on the wire, in the log and in the state. The lower 60 are milliseconds.</remarks>
 internal static class KeyExpiry

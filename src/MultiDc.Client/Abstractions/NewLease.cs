@@ -4,8 +4,7 @@ namespace MultiDc;
 
 /// <summary>
 /// Lets a batch grant a lease and bind a key to it, so that acquiring a lock takes one commit. The put carries the time to live in the
-/// place of a lease's id, as in <see cref="KeyExpiry"/>. A silo of release 0.5.0 finds no such lease and rejects the batch. It would ignore
-/// a new field, and create a lock that never expires.
+/// place of a lease's id, as in <see cref="KeyExpiry"/>. A stored batch without a grant finds no such lease.
 /// </summary>
 internal static class NewLease
 {

@@ -61,7 +61,7 @@ public static class TransactionLimits
             : null;
     }
 
-    // A coordinator of 0.3.0 checks a guard only in its own shard. So the lock's shard decides, if the batch has a key with its tag.
+    // The lock's shard decides if the batch has a key with its tag, so that the guard is checked with the decision.
     private static ReadOnlyMemory<byte> KeyThatDecides(KeyspaceDescriptor keyspace, BatchOperation batch, byte[] lockKey)
     {
         var shard = keyspace.ShardOf(lockKey);

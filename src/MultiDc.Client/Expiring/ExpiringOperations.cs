@@ -25,10 +25,6 @@ internal static class ExpiringOperations
         StepsOf(operation).Select(step => ProblemOf(step, operation is BatchOperation)).FirstOrDefault(static found => found is not null)
             ?? OperationLimits.DescribeProblem(ForSilos(operation));
 
-    /// <summary>True if the operation binds a key to a lease that the caller has named.</summary>
-    public static bool NamesLease(WriteOperation operation) =>
-        StepsOf(operation).Any(static step => step is PutOperation { Lease.IsNone: false });
-
     /// <summary>The operation that is sent.</summary>
     public static WriteOperation ForSilos(WriteOperation operation) => operation switch
     {

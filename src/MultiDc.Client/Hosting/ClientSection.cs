@@ -6,7 +6,7 @@ namespace MultiDc.Client.Hosting;
 
 /// <summary>Reads the options of a client from the configuration section <c>MultiDc</c>.</summary>
 /// <remarks>
-/// Silos do not start if the section has a misspelled setting. Clients of release 0.1.0 did, so clients still do, and log it.
+/// Silos do not start if the section has a misspelled setting. Clients do, and log it.
 /// Settings of TLS are the exception: a client that ignored them would connect without protection.
 /// </remarks>
 internal static class ClientSection

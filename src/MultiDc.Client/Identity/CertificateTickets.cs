@@ -149,11 +149,6 @@ internal sealed partial class CertificateTickets(
                     (problem, isAnswered) = (login.Problem, true);
                 }
             }
-            catch (ArgumentException)
-            {
-                isAnswered = true;
-                problem ??= $"the silos of datacenter {datacenter} run release 0.1.0, which does not support users";
-            }
             catch (Exception exception)
             {
                 problem ??= $"datacenter {datacenter} did not answer the login: {exception.Message}";

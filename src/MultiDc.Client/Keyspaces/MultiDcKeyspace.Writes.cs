@@ -143,7 +143,6 @@ public sealed partial class MultiDcKeyspace
             ? Compare.ModifyRevision(step.Key, CompareRelation.Equal, revision)
             : Compare.Absent(step.Key);
 
-        // A put with a time to live has a condition of its own, which also works with silos of release 0.2.0.
         WriteOperation operation = step is ExpiringPutOperation put ? put with { If = unchanged } : BatchOperation.Of([unchanged], [step]);
         var result = await SendAsync(operation, cancellationToken).ConfigureAwait(false);
         return result is AppliedBatch { Succeeded: false } or Rejected { Reason: RejectionReason.PreconditionFailed }

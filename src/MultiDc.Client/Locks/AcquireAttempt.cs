@@ -43,7 +43,7 @@ internal sealed class AcquireAttempt(IMultiDcClient client, TimeProvider time, F
     public Revision SeenAt { get; private set; }
 
     // An invalid time to live gets its explanation from a grant.
-    private bool MayCombine => lease.IsNone && !needsSeparateLease && !contest.GrantsLeaseSeparately
+    private bool MayCombine => lease.IsNone && !needsSeparateLease
         && ttl >= LeaseLimits.MinTtl && ttl <= LeaseLimits.MaxTtl && client is IBindableClient { GrantsLeasesInBatches: true };
 
     /// <returns>Why the outcome is not known. Null if a place was acquired, or others hold all places.</returns>

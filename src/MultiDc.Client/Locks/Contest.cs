@@ -19,9 +19,6 @@ internal sealed record Contest(string Keyspace, string Name, ImmutableArray<Plac
     /// <summary>True if an acquisition raises the guard of its place. The shard then keeps the guard's name.</summary>
     public bool RaisesGuard { get; init; } = true;
 
-    /// <inheritdoc cref="LockOptions.GrantsLeaseSeparately"/>
-    public bool GrantsLeaseSeparately { get; init; }
-
     public static Contest OfLock(string keyspace, string name)
     {
         var key = MultiDcLocks.KeyOf(name);

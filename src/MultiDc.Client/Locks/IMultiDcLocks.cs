@@ -58,10 +58,4 @@ public sealed record LockOptions
 
     /// <summary>A name for the holder, at most <see cref="MultiDcLocks.MaxHolderBytes"/> bytes. Default: the machine's name.</summary>
     public string? Holder { get; init; }
-
-    /// <summary>
-    /// True to acquire a lock with a read and two writes instead of one write. Release 0.5.0 cannot read the log entry of that single
-    /// write, so this keeps a downgrade possible. Default: false.
-    /// </summary>
-    public bool GrantsLeaseSeparately { get; init; }
 }

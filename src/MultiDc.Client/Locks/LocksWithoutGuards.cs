@@ -29,7 +29,7 @@ internal sealed class LocksWithoutGuards(MultiDcLocks locks, LockOptions setting
 
     private async Task<IHeldLock?> TakeAsync(Contest contest, TimeSpan patience, CancellationToken cancellationToken)
     {
-        var unguarded = contest with { RaisesGuard = false, GrantsLeaseSeparately = settings.GrantsLeaseSeparately };
+        var unguarded = contest with { RaisesGuard = false };
         return await locks.AcquireAsync(unguarded, settings.TimeToLive, patience, settings.Holder, cancellationToken).ConfigureAwait(false);
     }
 }

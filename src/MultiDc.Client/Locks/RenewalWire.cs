@@ -50,7 +50,7 @@ internal static class RenewalWire
     private const byte Version = 1;
     private const int MaxBodyBytes = 2 * 1024 * 1024;
 
-    /// <summary>Neither TLS nor Orleans begins so. Silos of earlier releases take it for too great a length, and hang up.</summary>
+    /// <summary>Neither TLS nor Orleans begins so.</summary>
     public static ReadOnlySpan<byte> Mark => "MDL"u8;
 
     public static int BodyBytesOf(ReadOnlySpan<byte> head) =>

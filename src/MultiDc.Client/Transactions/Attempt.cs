@@ -65,7 +65,7 @@ internal sealed class Attempt(IShardAccess shards, KeyspaceDescriptor keyspace, 
         var batch = BatchOperation.Of(Array.ConvertAll(reads, static read => read.Condition), writes);
         if (Guard is not null)
         {
-            // A coordinator of 0.3.0 checks the guard in one shard only. Without a lock's tag, that is the first written key's.
+            // Without a lock's tag, the shard of the first written key decides.
             batch = batch with { Guard = Guard, Key = writes[0].Key };
         }
 

@@ -160,14 +160,9 @@ internal sealed class ShardWatch
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(lost, cancellationToken);
         try
         {
-            var reply = await grain.WatchAsync(
+            return await grain.WatchAsync(
                 new(filter, After, pageBytes, context.Settings.MaxStaleness, patience, answerTime) { Ticket = [] })
                 .WaitAsync(patience + answerTime + ReplyAllowance, context.Time, ended.Token).ConfigureAwait(false);
-            return filter.TellsTransactions && !reply.TellsTransactions
-                && reply.Rejection is null or { Reason: RejectionReason.TooStale or RejectionReason.NotReady }
-                ? Unavailable(reply.Rejection?.Detail ?? $"the replica in {replica} runs an earlier release, and does not report "
-                    + "transactions")
-                : reply;
         }
         catch (Exception) when (cancellationToken.IsCancellationRequested)
         {

@@ -108,7 +108,7 @@ internal sealed partial class SelfRegistration(
         while (await timer.WaitForNextTickAsync(CancellationToken.None));
     }
 
-    // A right may be on just the key that 0.3.0 has used.
+    // A right may be on just the key that 0.3.0 has stored.
     private async Task<Registration> WithWritableKeyAsync(Registration own)
     {
         var (former, rights) = (own with { Node = own.Datacenter }, own.IsOfHost ? await store.FindOwnRightsAsync() : Rights.OfAnybody);

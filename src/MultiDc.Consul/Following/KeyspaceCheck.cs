@@ -13,12 +13,6 @@ internal sealed class KeyspaceCheck(Store store)
         var ring = await store.Client.GetRingAsync(cancellationToken)
             ?? throw RefusedException.Of(RejectionReason.Unavailable, "no datacenter returned the list of keyspaces");
 
-        // If it is unknown, go on: shards refuse a time to live until they know.
-        if (ReleaseGate.ShardClocks.Ask(ring).Earlier is { } earlier)
-        {
-            throw Missing($"silo {earlier.Silo} is older than release 0.3.0, and cannot end sessions and checks. Upgrade it first");
-        }
-
         mayCreate &= !ring.TryGetKeyspace(name, out var keyspace) && ring.DroppedKeyspaces.All(dropped => dropped.Keyspace.Name != name);
         if (keyspace is { ShardCount: not 1 })
         {

@@ -105,7 +105,7 @@ internal sealed class Door(Store store)
             catch (Exception exception)
             {
                 problem ??= exception is ArgumentException
-                    ? $"the silos of datacenter {datacenter} are older than release 0.3.0" : exception.Message;
+                    ? $"the silos of datacenter {datacenter} are not ready" : exception.Message;
             }
         }
 

@@ -105,13 +105,9 @@ internal sealed class KvWriter(Store store)
         var isGuess = attempt == 0 && operations.Any(static one => one.Right == AccessRight.Write);
         var read = new Dictionary<string, KeyValueEntry?>();
 
-        // Beside a silo of 0.3.0, a transaction knows only the keys that its scan has seen.
-        var hasPrefixes = operations.Any(static one => one.IsOfTree)
-            && ReleaseGate.PrefixesInBatches.Ask(await store.Client.GetRingAsync()).Earlier is null;
-        var deletesPrefixes = hasPrefixes
+        var deletesPrefixes = operations.Any(static one => one.IsOfTree)
             && operations.Sum(static one => one.Verb is KvVerb.DeleteTree or KvVerb.Lock ? 2 : 1) <= MaxOperations;
-        var counted = await ReadTreesAsync(Transaction.TreesOf(operations, deletesPrefixes), read, rights, memory);
-        var counts = hasPrefixes ? counted : [];
+        var counts = await ReadTreesAsync(Transaction.TreesOf(operations, deletesPrefixes), read, rights, memory);
         var revision = await ReadKeysAsync(operations, read, isGuess ? ReadLevel.Local : ReadLevel.Linearizable, memory);
         RequireFew(read.Count + counts.Count);
         var transaction = new Transaction(operations, read, rights, deletesPrefixes);

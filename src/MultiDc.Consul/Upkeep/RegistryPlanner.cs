@@ -147,7 +147,7 @@ internal sealed class RegistryPlanner(Registry registry, NodeScope scope)
         return owner;
     }
 
-    // The first host of an id keeps it on the datacenter's node while that has room, because gateways of 0.3.0 know no other.
+    // The first host of an id keeps it on the datacenter's node while that has room, where release 0.3.0 has stored it.
     private Plan AddCheckOfHost(string host, NewCheck check)
     {
         var id = check.Definition.Id;
@@ -231,7 +231,7 @@ internal sealed class RegistryPlanner(Registry registry, NodeScope scope)
             return (wanted with { Node = was.Node, NodeId = wanted.NodeId ?? was.NodeId }, former);
         }
 
-        // The first host of an id gets the key that gateways of 0.3.0 know. A node keeps the spelling that it has.
+        // The first host of an id gets the key under which release 0.3.0 has stored it. A node keeps the spelling that it has.
         var node = scope.Host is not null ? registry.Find(wanted.Key) is null ? null : wanted.NodeAddress
             : scope.FindOnNode(registry, "", isOfCheck: false) is [var known] ? known.Registration.Node : null;
         var other = wanted with { Node = node ?? wanted.Node };

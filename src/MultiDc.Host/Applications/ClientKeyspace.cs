@@ -3,6 +3,7 @@ using MultiDc.Client.Hosting;
 using MultiDc.OrleansProviders.Queries.Core;
 using MultiDc.OrleansProviders.Queries.Operations;
 using MultiDc.OrleansProviders.Queries.Runtime;
+using MultiDc.Ring;
 
 namespace MultiDc.Host.Applications;
 
@@ -16,12 +17,8 @@ internal sealed class ClientKeyspace(MultiDcKeyspace keyspace, int? countLimit =
 
     private readonly KeyspaceShards shards = new(keyspace);
 
-    public async Task<KeyspaceShape> DescribeAsync(CancellationToken cancellationToken)
-    {
-        var described = await shards.DescribeAsync(cancellationToken);
-        var earlier = ReleaseGate.Trackers.Ask(await keyspace.Client.GetRingAsync(cancellationToken)).Earlier;
-        return new(described, earlier?.Silo);
-    }
+    public async Task<KeyspaceDescriptor> DescribeAsync(CancellationToken cancellationToken) =>
+        await shards.DescribeAsync(cancellationToken);
 
     public IAsyncEnumerable<KeyValueEntry> ListAsync(string prefix, byte[]? after, CancellationToken cancellationToken)
     {

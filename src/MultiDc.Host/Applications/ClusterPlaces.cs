@@ -58,7 +58,7 @@ internal static class ClusterPlaces
     private static bool NeedsLeases(ApplicationView view) =>
         view.Silos.Count + view.Statuses.Count > 0 && view.Settings.Off is not [GlobalSettings.AllTypes];
 
-    // Silos of release 0.5.0 report no datacenter. During an upgrade, they are shown with the newer silos of their cluster.
+    // Membership rows and reports that release 0.5.0 has stored name no datacenter. They are shown with the other silos of their cluster.
     private static string? FindOnlyDatacenter(IEnumerable<string?> datacenters) =>
         datacenters.OfType<string>().Distinct().ToArray() is [var only] ? only : null;
 }

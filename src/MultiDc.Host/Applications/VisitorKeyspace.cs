@@ -15,8 +15,7 @@ internal sealed class VisitorKeyspace(DataReader reader, KeyspaceDescriptor keys
 
     private const int KeysOfPage = 100;
 
-    public Task<KeyspaceShape> DescribeAsync(CancellationToken cancellationToken) =>
-        Task.FromResult(new KeyspaceShape(keyspace, ReleaseGate.Trackers.Ask(reader.Ring).Earlier?.Silo));
+    public Task<KeyspaceDescriptor> DescribeAsync(CancellationToken cancellationToken) => Task.FromResult(keyspace);
 
     public async IAsyncEnumerable<KeyValueEntry> ListAsync(
         string prefix, byte[]? after, [EnumeratorCancellation] CancellationToken cancellationToken)

@@ -82,8 +82,7 @@ internal static class BackupChecks
     private static string DescribeVerification(BackupStatus status)
     {
         var oldest = status.Keyspaces.MaxBy(static one => (!one.IsVerified, one.VerifiedAge))!;
-        return oldest.VerifiedLimit is null ? "That silo runs release 0.4.0, which does not verify backups"
-            : $"Verification: {DescribeVerified(oldest)}";
+        return $"Verification: {DescribeVerified(oldest)}";
     }
 
     private static string DescribeVerified(BackupAge last) => !last.IsVerified ? $"{last.Keyspace} has no verified restore point yet"

@@ -29,7 +29,6 @@ internal static class BackupSafetyChecks
         }
     }
 
-    // Silos of release 0.4.0 do not report their keys.
     private static IEnumerable<Finding> FindDifferentKeys((SiloFacts Silo, BackupStatus Status)[] silos)
     {
         var known = Array.FindAll(silos, static one => !one.Status.KeyIds.IsEmpty);

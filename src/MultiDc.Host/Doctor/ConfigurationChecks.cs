@@ -5,8 +5,11 @@ namespace MultiDc.Host.Doctor;
 /// <summary>What the configuration names, and the services around the silos: gateways, Redis, backups.</summary>
 internal static class ConfigurationChecks
 {
-    public const string RemedyForRefusal =
-        "Correct the certificate, CA file or setting that the message names: docs/reference/security.md#tls-error-messages";
+    public const string RemedyForRelease = "Follow the upgrade guide: docs/operate/upgrading.md";
+
+    public static string RemedyForRefusal(string refusal) => SiloProtocol.IsRefusal(refusal)
+        ? RemedyForRelease
+        : "Correct the certificate, CA file or setting that the message names: docs/reference/security.md#tls-error-messages";
 
     public static IEnumerable<Finding> Of(SystemFacts facts) =>
         OfConnection(facts).Concat(OfRedis(facts.Redis)).Concat(facts.Backups is { } backups ? OfBackups(facts, backups) : []);
@@ -41,7 +44,7 @@ internal static class ConfigurationChecks
             yield return new(
                 Severity.Warning, Check.Gateways,
                 $"The gateway {refused.Gateway} of {refused.Datacenter} is running, but this command cannot use it: {refused.Refusal}",
-                RemedyForRefusal);
+                RemedyForRefusal(refused.Refusal!));
         }
 
         // If a whole datacenter is silent, another finding says so.

@@ -23,7 +23,7 @@ internal static class Examination
         ];
         return new(
             [.. CauseChecks.Of(facts, symptoms).Concat(symptoms).OrderBy(static finding => finding.Severity)],
-            [.. facts.Unchecked, .. DescribeUntold(facts)]);
+            facts.Unchecked);
     }
 
     private static IEnumerable<Finding> DescribeFailedChecks(SystemFacts facts)
@@ -33,18 +33,6 @@ internal static class Examination
             yield return new(
                 Severity.Warning, Check.Incomplete, "Some checks failed to run, so the system may have problems that are not listed",
                 "Fix the causes under 'not checked', and run doctor again");
-        }
-    }
-
-    private static IEnumerable<Unchecked> DescribeUntold(SystemFacts facts)
-    {
-        string[] earlier = [.. facts.Silos.Where(static one => one.Usage.Machine is null).Select(static one => one.Name)];
-        if (earlier.Length > 0)
-        {
-            yield return new(
-                $"{Check.Machines}, {Check.Clocks}, {Check.Certificates}",
-                earlier.Length == 1 ? $"{earlier[0]} runs an earlier release, which does not report them"
-                    : $"{Name(earlier)} run an earlier release, which does not report them");
         }
     }
 

@@ -389,11 +389,11 @@ internal sealed class FactFinder(
             {
                 TimeoutException => $"no answer within {patience.TotalSeconds:0.###} s",
 
-                // Orleans knows no such grain there.
-                ArgumentException => "the silos run an earlier release, which does not report it",
+                // Orleans does not know the grain there yet.
+                ArgumentException => "the silos are not ready",
                 _ => exception.Message.Split('\n', 2)[0].TrimEnd(),
             };
-            unknown.Enqueue(new(check, reason) { HasFailed = exception is not ArgumentException });
+            unknown.Enqueue(new(check, reason) { HasFailed = true });
             return null;
         }
     }

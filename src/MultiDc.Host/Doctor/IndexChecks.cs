@@ -22,9 +22,6 @@ internal static class IndexChecks
         return index.Observed.Health switch
         {
             IndexHealth.Undeclared => OfUndeclared(facts, index),
-            IndexHealth.WaitingForUpgrade => Warning(
-                $"{Name(index)} cannot be built, so its queries fail. MultiDc silo {status.EarlierSilo} runs a release without indexes",
-                "Finish the upgrade: docs/operate/upgrading.md"),
             IndexHealth.UnreadableState => Warning(
                 $"{Name(index)} has a state that cannot be indexed, so its queries fail. {problem}",
                 $"Deploy a version that can read and index this state, or rewrite or clear the state: {Page}"),

@@ -1,5 +1,6 @@
 using System.Globalization;
 using MultiDc.CommandLine.Output;
+using MultiDc.CommandLine.Status;
 using MultiDc.Grains;
 
 namespace MultiDc.Host.Doctor;
@@ -122,7 +123,12 @@ internal static class SiloChecks
 
     private static IEnumerable<Finding> OfReleases(SystemFacts facts)
     {
-        var releases = facts.Silos.ToLookup(static one => one.Usage.Release ?? "an earlier release", static one => one.Name);
+        foreach (var refusal in StatusVerdict.FindRefusedSilos(facts.Replicas))
+        {
+            yield return new(Severity.Critical, Check.Releases, refusal, ConfigurationChecks.RemedyForRelease);
+        }
+
+        var releases = facts.Silos.ToLookup(static one => one.Usage.Release ?? "an unknown release", static one => one.Name);
         if (releases.Count > 1)
         {
             yield return new(

@@ -55,10 +55,10 @@ internal static class SurvivalChecks
             return $"Fix the degraded silo first: {HealthChecks.Guide}";
         }
 
-        var refusing = facts.SilentGateways.Where(static one => one.Refusal is not null).Select(static one => one.Datacenter.Value);
-        if (down.Length > 0 && !down.Except(refusing).Any())
+        var refusing = facts.SilentGateways.Where(static one => one.Refusal is not null).ToArray();
+        if (down.Length > 0 && !down.Except(refusing.Select(static one => one.Datacenter.Value)).Any())
         {
-            return ConfigurationChecks.RemedyForRefusal;
+            return ConfigurationChecks.RemedyForRefusal(refusing[0].Refusal!);
         }
 
         return down.Length > 0

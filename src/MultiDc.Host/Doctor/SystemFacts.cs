@@ -57,7 +57,7 @@ internal sealed record SystemFacts
     /// <summary>True if all gateways have loopback addresses, so that the system can only be a rehearsal.</summary>
     public bool IsOnLoopback { get; init; }
 
-    /// <summary>Advice about a setup that earlier releases accepted must not change the exit code that scripts rely on.</summary>
+    /// <summary>Outside production, advice must not change the exit code that scripts rely on.</summary>
     public Severity AdviceSeverity => IsProduction ? Severity.Warning : Severity.Note;
 
     /// <summary>What could not be found out.</summary>

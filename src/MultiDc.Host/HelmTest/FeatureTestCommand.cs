@@ -10,7 +10,7 @@ namespace MultiDc.Host.HelmTest;
 
 /// <summary>
 /// Takes the place of <c>multidc status</c> in the pod with which <c>helm test</c> checks optional features. A variable selects it, because
-/// the chart also runs the images of earlier releases, which ignore an unknown variable but would refuse an unknown command.
+/// the chart also runs the image of release 0.6.0, which has no command for it.
 /// </summary>
 internal static class FeatureTestCommand
 {

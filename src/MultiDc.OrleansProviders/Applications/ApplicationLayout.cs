@@ -20,9 +20,6 @@ internal sealed record ApplicationLayout(string Name, string Keyspace, string Me
     private const int ReminderShards = 4;
     private const int DatacentersToSurvive = 3;
 
-    // Beside a silo of release 0.4.0 or earlier, the option would be refused.
-    private const int FirstProtocolWithFollowerCommits = 5;
-
     public string Prefix => $"{Name}/";
 
     public bool HasSeparateReminders => ReminderKeyspace != Keyspace;
@@ -74,8 +71,7 @@ internal sealed record ApplicationLayout(string Name, string Keyspace, string Me
     public IEnumerable<KeyspaceDescriptor> DescribeKeyspaces(RingSnapshot ring, IMultiDcClient client)
     {
         SurvivalGoal? goal = CountDatacenters(ring, client) >= DatacentersToSurvive ? SurvivalGoal.Datacenter : null;
-        var hasFollowerCommits = !ring.Members.Any(static member => member.Protocol is > 0 and < FirstProtocolWithFollowerCommits);
-        var state = new KeyspaceDescriptor(Keyspace, StateShards, default) { Survives = goal, HasFollowerCommits = hasFollowerCommits };
+        var state = new KeyspaceDescriptor(Keyspace, StateShards, default) { Survives = goal, HasFollowerCommits = true };
 
         // With transactions, a backup captures streams and their consumers at the same moment, and likewise state and reminders.
         yield return state with { Purpose = KeyspacePurpose.Application, HasTransactions = true };
@@ -85,7 +81,7 @@ internal sealed record ApplicationLayout(string Name, string Keyspace, string Me
             {
                 Purpose = KeyspacePurpose.Application,
                 Survives = goal,
-                HasFollowerCommits = hasFollowerCommits,
+                HasFollowerCommits = true,
                 HasTransactions = true,
             };
         }
@@ -96,7 +92,7 @@ internal sealed record ApplicationLayout(string Name, string Keyspace, string Me
             {
                 Purpose = KeyspacePurpose.Membership,
                 Survives = goal,
-                HasFollowerCommits = hasFollowerCommits,
+                HasFollowerCommits = true,
             };
         }
     }

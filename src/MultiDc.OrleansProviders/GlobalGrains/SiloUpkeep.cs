@@ -111,9 +111,6 @@ internal sealed partial class SiloUpkeep(
             Keyspace = place.Keyspace,
             TimeToLive = services.GetRequiredService<IOptions<MultiDcGlobalGrainOptions>>().Value.LeaseTime,
             Holder = ApplicationView.HolderOf(record),
-
-            // A silo's start must not rule out a downgrade of the store.
-            GrantsLeaseSeparately = true,
         };
         await using var held =
             await connection.Locks.With(options).TryAcquireAsync(connection.Keys.SiloLock(record.Id), AcquirePatience, stop)

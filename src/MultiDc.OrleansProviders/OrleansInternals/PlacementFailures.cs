@@ -43,8 +43,8 @@ internal static class PlacementFailures
         exception is OrleansException && exception.Data[MarkKey] is string marked && marked == $"{grain}";
 
     /// <summary>
-    /// True if a caller might retry after this exception, so that it must not escape from a method that has run. Silos of release 0.4.0
-    /// still decide by the text. Here the text can only prevent a retry.
+    /// True if a caller might retry after this exception, so that it must not escape from a method that has run. The exception's
+    /// text can only prevent a retry.
     /// </summary>
     public static bool CouldCauseRetry(Exception exception, GrainId grain) => IsMarked(exception, grain) || exception switch
     {

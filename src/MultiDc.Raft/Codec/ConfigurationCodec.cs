@@ -6,7 +6,7 @@ namespace MultiDc.Raft;
 /// <summary>
 /// The bytes of a group configuration: the payload of an <see cref="EntryKind.Configuration"/> entry, and part of a snapshot's metadata.
 /// Whatever carries it brings the checksum. Little-endian, in two format versions; a configuration has one encoding. What version 1 can
-/// say, plain voters, is written in version 1, so that a group that uses nothing newer stays readable for older silos.
+/// say, plain voters, is written in version 1.
 /// <code>
 /// version 1:  0 version=1 | 1 number of voters u8, at least 1 | 2 voter u64, ascending ...
 /// version 2:  0 version=2 | 1 flags u8: 1 auto-leave | 2 least datacenters of a commit u8, at least 1 | 3 number of members u8

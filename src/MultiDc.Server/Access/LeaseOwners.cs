@@ -8,7 +8,7 @@ namespace MultiDc.Server.Access;
 /// Gives leases their owners, and remembers them for all replicas of the silo. A lease keeps its owner, and no id is used twice. So a lease
 /// is read once, and not for each key that is bound to it.
 /// </summary>
-internal sealed class LeaseOwners(AccessGate gate, AccessFormats formats)
+internal sealed class LeaseOwners(AccessGate gate)
 {
     /// <summary>The greatest number of leases that are remembered.</summary>
     public const int MaxRemembered = 50_000;
@@ -23,7 +23,7 @@ internal sealed class LeaseOwners(AccessGate gate, AccessFormats formats)
     /// <summary>The grant with its caller as the owner, if rights are checked.</summary>
     public GrantLeaseOperation WithOwner(GrantLeaseOperation grant, ShardId shard, byte[]? ticket)
     {
-        if (!gate.IsOn || !formats.AreKnownToAllSilos)
+        if (!gate.IsOn)
         {
             return grant;
         }

@@ -13,10 +13,9 @@ namespace MultiDc.Server.Access;
 /// <param name="silos">Knows whether there is a key.</param>
 /// <param name="audit">Notes each login.</param>
 /// <param name="addresses">Knows where clients are.</param>
-/// <param name="formats">Knows which tickets all silos read.</param>
 internal sealed class LoginHandler(
     CertificateLogin login, TicketIssuer tickets, TrustedAuthorities authorities, AccessKeeper keeper, SiloAuthenticator silos,
-    AuditLog audit, ClientAddresses addresses, AccessFormats formats)
+    AuditLog audit, ClientAddresses addresses)
 {
     public LoginChallenge Begin() => new(
         authorities.Get() is null || !silos.HasKey ? default(ReadOnlyMemory<byte>) : login.CreateNonce(), keeper.Mode);
@@ -36,7 +35,7 @@ internal sealed class LoginHandler(
         using var certificate = X509CertificateLoader.LoadCertificate(request.Certificates[0].Span);
         var origin = new LoginOrigin(address, CertificateBans.SerialNumberOf(certificate));
         audit.LoggedIn(user, origin);
-        return new(null, user, tickets.Issue(TicketHolder.User, user, formats.AreKnownToAllSilos ? origin : null), Ticket.Lifetime);
+        return new(null, user, tickets.Issue(TicketHolder.User, user, origin), Ticket.Lifetime);
     }
 }
 

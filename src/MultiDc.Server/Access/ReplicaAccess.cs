@@ -264,10 +264,6 @@ internal sealed class ReplicaAccess(
         ReadRequest or StaleReadRequest or ReadAtLeastRequest => ReadRefusalOf(refusal),
         ScanRequest => new ScanReply([], false, ReadRefusalOf(refusal)),
         LeaseReadRequest => new LeaseReply(null, ReadRefusalOf(refusal)),
-
-        // Clients of release 0.1.0, which know no tickets, would try again without end for any other reason.
-        WatchRequest { Ticket: null } watch when refusal.Reason == RejectionReason.LoginRequired => ReplyOf(
-            watch, new(RejectionReason.InvalidArgument, refusal.Detail)),
         WatchRequest watch => ReplyOf(watch, ReadRefusalOf(refusal)),
         null => new ReplicaStatus(replica.ToString(), "", ReplicaStatus.Denied, refusal.Detail, "", 0, null, 0, 0, 0, 0),
         _ => Throw(refusal),

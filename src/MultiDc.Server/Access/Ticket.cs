@@ -43,7 +43,7 @@ internal sealed record Ticket(TicketHolder Holder, string Name, DateTimeOffset E
     /// <summary>How much the clocks of two silos may differ.</summary>
     public static readonly TimeSpan ClockTolerance = TimeSpan.FromMinutes(5);
 
-    /// <summary>The login that it comes from. Silos of release 0.2.0 refuse a ticket that has one.</summary>
+    /// <summary>The login that it comes from.</summary>
     public LoginOrigin? Origin { get; init; }
 
     /// <summary>The bytes of the ticket.</summary>

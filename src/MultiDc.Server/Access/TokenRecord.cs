@@ -8,8 +8,7 @@ using MultiDc.Grains;
 namespace MultiDc.Server.Access;
 
 /// <summary>
-/// The tokens of all users: one record in the ring's shard. They are not in <see cref="AccessRecord"/>, because silos of release 0.2.0
-/// would drop them when they change it.
+/// The tokens of all users: one record in the ring's shard.
 /// </summary>
 /// <param name="Version">Grows by one with each change.</param>
 /// <param name="Tokens">The oldest first. No two have the same id or the same hash.</param>

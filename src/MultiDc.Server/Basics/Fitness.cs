@@ -3,7 +3,7 @@ namespace MultiDc.Server.Basics;
 /// <summary>How suitable a silo is for leaders, from best to worst. Silos exchange these numbers, so they must not change.</summary>
 internal enum Fitness
 {
-    /// <summary>It may get leaders. Silos up to release 0.5.0 always count as healthy.</summary>
+    /// <summary>It may get leaders.</summary>
     Healthy = 0,
 
     /// <summary>It has just become slow, or was degraded recently. It keeps its leaders, but gets no others.</summary>

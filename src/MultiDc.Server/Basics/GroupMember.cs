@@ -15,8 +15,7 @@ internal readonly record struct GroupMember(ReplicaAddress Replica, ReplicaId Id
     public static implicit operator GroupMember(ReplicaAddress replica) => new(replica, GroupMembers.IdOf(replica.Place));
 
     /// <summary>
-    /// The member of a datacenter with this id in messages. 0 stands for the founder of the first replica there. Release 0.1.0 knows no
-    /// other.
+    /// The member of a datacenter with this id in messages. 0 stands for the founder of the first replica there.
     /// </summary>
     public static GroupMember Of(ShardId shard, DatacenterId datacenter, ulong member) => member == 0
         ? new ReplicaAddress(shard, datacenter)

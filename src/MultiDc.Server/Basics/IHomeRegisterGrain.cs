@@ -98,7 +98,7 @@ internal interface IHomeRegisterGrain : IGrainWithStringKey
     [Alias("EndReplicas")]
     Task<int[]> EndReplicasAsync(RingSnapshot ring, KeyspaceDescriptor keyspace, SiloCredential credential);
 
-    /// <summary>Gives the datacenter a ring that its clients need at once. Only for silos with <see cref="ReleaseGate.Splits"/>.</summary>
+    /// <summary>Gives the datacenter a ring that its clients need at once.</summary>
     [Alias("LearnRing")]
     Task<bool> LearnRingAsync(RingSnapshot ring, SiloCredential credential);
 }

@@ -25,7 +25,7 @@ internal interface IReplicaPeerGrain : IGrainWithStringKey
     Task<SnapshotChunkReply> DeliverChunkAsync(SnapshotChunk chunk, SiloCredential credential);
 
     /// <summary>
-    /// Returns a page of the watch history. Null if this replica cannot answer yet. Only with <see cref="ReleaseGate.HistoryFetches"/>.
+    /// Returns a page of the watch history. Null if this replica cannot answer yet.
     /// </summary>
     [AlwaysInterleave, Alias("GetOlderChanges")]
     Task<OlderChanges?> GetOlderChangesAsync(OlderChangesRequest request, SiloCredential credential);
@@ -81,8 +81,7 @@ internal interface IReplicaPeerGrain : IGrainWithStringKey
     Task<long?> GetSizeAsync(SiloCredential credential);
 
     /// <summary>
-    /// Begins to hand the leadership to a datacenter. False if no replica there is ready, or an operator prefers any datacenter. Only with
-    /// <see cref="ReleaseGate.LeaderPolicies"/>.
+    /// Begins to hand the leadership to a datacenter. False if no replica there is ready, or an operator prefers any datacenter.
     /// </summary>
     [AlwaysInterleave, Alias("MoveLeader")]
     Task<bool> MoveLeaderAsync(DatacenterId to, SiloCredential credential);

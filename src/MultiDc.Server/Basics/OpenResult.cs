@@ -114,7 +114,7 @@ internal sealed record Refused(string Detail) : NotHere(Detail)
         new($"replica {replica}: {otherwise}") { IsMisconfigured = true };
 }
 
-/// <summary>The keyspace has registers, so it has no such replica. Only clients of earlier releases call it.</summary>
+/// <summary>The keyspace has registers, so it has no such replica.</summary>
 internal sealed record NoSuchReplica(string Detail) : OpenResult;
 
 /// <summary>The replica's keyspace was dropped, so the replica will never be opened again.</summary>

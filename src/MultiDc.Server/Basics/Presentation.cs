@@ -22,13 +22,17 @@ internal sealed record Presentation(
     [Id(7)]
     public ulong Member { get; init; }
 
-    /// <summary>See <see cref="MultiDc.Ring.RingMember.Protocol"/>.</summary>
+    /// <summary>The silo's <see cref="SiloProtocol.Current"/>.</summary>
     [Id(8)]
     public int Protocol { get; init; }
 
+    /// <summary>The silo's <see cref="SiloProtocol.Minimum"/>. Zero from release 0.6.0.</summary>
+    [Id(9)]
+    public int MinProtocol { get; init; }
+
     public static Presentation Of(Guid storeId, Storage.Epoch epoch, Guid openingId, RaftRecovery recovered) => new(
         storeId, epoch.Value, openingId, recovered.HardState.Term.Value, recovered.HardState.VotedFor.Value, recovered.LastEntry.Term.Value,
-        recovered.LastEntry.Index.Value) { Protocol = SiloTopology.Protocol };
+        recovered.LastEntry.Index.Value) { Protocol = SiloProtocol.Current, MinProtocol = SiloProtocol.Minimum };
 }
 
 /// <summary>The answer of another replica to a <see cref="Presentation"/>.</summary>
@@ -88,7 +92,7 @@ internal sealed record PresentationReply(
 
     /// <summary>
     /// The configuration in <see cref="Known"/>, see <see cref="ConfigurationCodec"/>. Null if the answering replica does not know its
-    /// group yet, and from silos of release 0.1.0.
+    /// group yet.
     /// </summary>
     [Id(7)]
     public byte[]? Configuration { get; init; }

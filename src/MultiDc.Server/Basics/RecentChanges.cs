@@ -8,7 +8,7 @@ namespace MultiDc.Server.Basics;
 [GenerateSerializer, Immutable, Alias("MultiDc.RecentChanges")]
 internal sealed record RecentChanges([property: Id(0)] Revision After, [property: Id(1)] List<WatchedRevision> Revisions)
 {
-    /// <summary>False if parts of transactions may be untold. Silos up to release 0.3.0 tell none.</summary>
+    /// <summary>False if parts of transactions may be untold.</summary>
     [Id(2)]
     public bool TellsTransactions { get; init; }
 

@@ -26,12 +26,12 @@ internal sealed record ReplicaFrame(
     [Id(7)]
     public int ToOrdinal { get; init; }
 
-    /// <summary>True if the sender's silo answers probes for this opening (<see cref="ReplicaStamp"/>). Since release 0.3.0.</summary>
+    /// <summary>True if the sender's silo answers probes for this opening (<see cref="ReplicaStamp"/>).</summary>
     [Id(8)]
     public bool AnswersProbes { get; init; }
 
     /// <summary>
-    /// From a leader: the first index that some member needs. From others: 1. It is 0 if the sender keeps no backlog, as before 0.4.0.
+    /// From a leader: the first index that some member needs. From others: 1. It is 0 if the sender keeps no backlog.
     /// </summary>
     [Id(9)]
     public ulong NeededFrom { get; init; }
@@ -44,7 +44,7 @@ internal sealed record ReplicaFrame(
     [Id(11)]
     public ulong Unserved { get; init; }
 
-    /// <summary>The <see cref="WatchedKeys.Lengths"/> of the sender's watchers. Since release 0.4.0.</summary>
+    /// <summary>The <see cref="WatchedKeys.Lengths"/> of the sender's watchers.</summary>
     [Id(12)]
     public ulong WatchedLengths { get; init; }
 

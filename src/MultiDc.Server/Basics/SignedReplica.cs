@@ -3,8 +3,7 @@ using MultiDc.Grains;
 namespace MultiDc.Server.Basics;
 
 /// <summary>
-/// Calls a replica, and sends the credential with every request. The credential is in Orleans' request context, so a replica of release
-/// 0.1.0, which does not know it, answers as before.
+/// Calls a replica, and sends the credential with every request. The credential is in Orleans' request context.
 /// </summary>
 /// <param name="inner">The replica.</param>
 /// <param name="credential">The credential.</param>

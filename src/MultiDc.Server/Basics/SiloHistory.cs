@@ -71,7 +71,7 @@ internal sealed record HistoryNote(
     [Id(10)]
     public bool HasLeft { get; init; }
 
-    /// <summary>The first shards that were elected. Null from release 0.3.0.</summary>
+    /// <summary>The first shards that were elected.</summary>
     [Id(11)]
     public uint[]? ShardHashes { get; init; }
 
@@ -134,7 +134,7 @@ internal sealed record SiloHistory(
 
 /// <summary>What the silos of a datacenter have recorded.</summary>
 /// <param name="Silos">Those that answer.</param>
-/// <param name="Unasked">The names of those that keep no history, because they are of an earlier release.</param>
+/// <param name="Unasked">Those that were not asked. Only release 0.6.0 names any, and it requires the field.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.DatacenterHistory")]
 internal sealed record DatacenterHistory(
     [property: Id(0)] ImmutableArray<SiloHistory> Silos, [property: Id(1)] ImmutableArray<string> Unasked);

@@ -76,7 +76,7 @@ internal sealed record SiloReport(
     [Id(4)]
     public string? Problem { get; init; }
 
-    /// <summary>Its process. Null from release 0.2.0.</summary>
+    /// <summary>Its process.</summary>
     [Id(5)]
     public SiloDetails? Details { get; init; }
 
@@ -84,11 +84,11 @@ internal sealed record SiloReport(
     [Id(6)]
     public BackupStatus? Backups { get; init; }
 
-    /// <summary>How far it is from the other datacenters. Null up to release 0.4.0.</summary>
+    /// <summary>How far it is from the other datacenters.</summary>
     [Id(7)]
     public DistanceReport[]? LeastRoundTrips { get; init; }
 
-    /// <summary>The verdicts on this silo and on those that it pings. Null up to release 0.5.0.</summary>
+    /// <summary>The verdicts on this silo and on those that it pings.</summary>
     [Id(8)]
     public Degradation[]? Verdicts { get; init; }
 
@@ -96,7 +96,7 @@ internal sealed record SiloReport(
     [Id(9)]
     public bool RefusesLeaders { get; init; }
 
-    /// <summary>Its links that would not survive a restart. Null if there are none, and up to release 0.5.0.</summary>
+    /// <summary>Its links that would not survive a restart. Null if there are none.</summary>
     [Id(10)]
     public Grains.LinkProblem[]? LinkProblems { get; init; }
 

@@ -9,13 +9,16 @@ namespace MultiDc.Server.Basics;
 /// <summary>A running silo of this cluster.</summary>
 internal sealed record SiloPlace(SiloAddress Address, string Name, DatacenterId Datacenter, int Weight)
 {
-    /// <summary>See <see cref="MultiDc.Ring.RingMember.Protocol"/>. Null until the silo's metadata has arrived.</summary>
+    /// <summary>The silo's <see cref="SiloProtocol.Current"/>. Null until its metadata has arrived.</summary>
     public int? Protocol { get; init; }
+
+    /// <summary>The silo's <see cref="SiloProtocol.Minimum"/>. Zero until its metadata has arrived, and from release 0.6.0.</summary>
+    public int MinProtocol { get; init; }
 
     /// <summary>How the silo protects the system. Null until its metadata has arrived.</summary>
     public SiloSecurity? Security { get; init; }
 
-    /// <summary>The port of the silo's gateway. Zero until its metadata has arrived, without a gateway, and up to release 0.5.0.</summary>
+    /// <summary>The port of the silo's gateway. Zero until its metadata has arrived, and without a gateway.</summary>
     public int GatewayPort { get; init; }
 }
 
@@ -46,8 +49,11 @@ internal sealed class SiloTopology(IClusterMembershipService membership, ISiloMe
     /// <summary>The metadata key of a silo's weight within its datacenter.</summary>
     public const string WeightKey = "multidc.weight";
 
-    /// <summary>The metadata key of <see cref="MultiDc.Ring.RingMember.Protocol"/>.</summary>
+    /// <summary>The metadata key of <see cref="SiloPlace.Protocol"/>.</summary>
     public const string ProtocolKey = "multidc.protocol";
+
+    /// <summary>The metadata key of <see cref="SiloPlace.MinProtocol"/>.</summary>
+    public const string MinProtocolKey = "multidc.min_protocol";
 
     /// <summary>The metadata key of <see cref="SiloSecurity.Access"/>.</summary>
     public const string AccessKey = "multidc.access";
@@ -57,12 +63,6 @@ internal sealed class SiloTopology(IClusterMembershipService membership, ISiloMe
 
     /// <summary>The metadata key of <see cref="SiloPlace.GatewayPort"/>.</summary>
     public const string GatewayPortKey = "multidc.gateway_port";
-
-    /// <summary>
-    /// The protocol of this release. Since 1, silos send their credential with every request to a system shard. <see cref="ReleaseGate"/>
-    /// lists what else each protocol brings.
-    /// </summary>
-    public const int Protocol = 6;
 
     /// <summary>What a silo says that does not check rights, or has no TLS.</summary>
     public const string Off = nameof(AccessMode.Off);
@@ -128,9 +128,8 @@ internal sealed class SiloTopology(IClusterMembershipService membership, ISiloMe
             Protocol = tags.IsEmpty ? null
                 : tags.TryGetValue(ProtocolKey, out var number) && int.TryParse(number, out var protocol) && protocol > 0 ? protocol
                 : 0,
+            MinProtocol = int.TryParse(tags.GetValueOrDefault(MinProtocolKey), out var minimum) ? minimum : 0,
             GatewayPort = int.TryParse(tags.GetValueOrDefault(GatewayPortKey), out var port) ? port : 0,
-
-            // Silos of release 0.1.0 do not say it, because they have neither.
             Security = tags.IsEmpty ? null : new(name, tags.GetValueOrDefault(AccessKey, Off), tags.GetValueOrDefault(TlsKey, Off)),
         };
     }

@@ -17,7 +17,7 @@ internal sealed record SnapshotChunk(
     [Id(4)]
     public bool MayWait { get; init; }
 
-    /// <summary>Only in the last chunk. Null if the sender remembers none, and up to release 0.3.0.</summary>
+    /// <summary>Only in the last chunk. Null if the sender remembers none.</summary>
     [Id(5)]
     public RecentChanges? Changes { get; init; }
 
@@ -47,7 +47,7 @@ internal sealed record SnapshotChunkReply([property: Id(0)] bool Accepted, [prop
     [Id(2)]
     public ulong? Awaited { get; init; }
 
-    /// <summary>How much has arrived of that snapshot. Zero up to release 0.3.0.</summary>
+    /// <summary>How much has arrived of that snapshot.</summary>
     [Id(3)]
     public long ArrivedBytes { get; init; }
 }

@@ -90,11 +90,7 @@ internal sealed class DatacenterOrders(IDatacenterLinks links, SiloAuthenticator
                 + "Remove it first, or choose another name";
         }
 
-        var earlier = ring.Members.Where(static member => ReleaseGate.Growth.Admits(member.Protocol) == false)
-            .Select(static member => $"{member.Datacenter}/{member.Silo}").ToArray();
-        return earlier.Length == 0 ? null
-            : $"these silos run release 0.1.0, which cannot read a ring with added datacenters: {string.Join(", ", earlier)}. Upgrade them "
-                + "first";
+        return null;
     }
 
     private static string? DescribeProblem(RingDatacenter datacenter)

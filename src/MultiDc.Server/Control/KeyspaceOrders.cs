@@ -124,13 +124,7 @@ internal sealed partial class KeyspaceOrders(
 
     private Rejected? FindRefusal(RingSnapshot ring, KeyspaceDescriptor keyspace) => ring.TryGetKeyspace(keyspace.Name, out _)
         ? null
-        : (keyspace.HasRegisters || keyspace.HasTransactions)
-            && FindEarlier(keyspace.HasRegisters ? ReleaseGate.Registers : ReleaseGate.Transactions, ring) is { } earlier
-            ? EarlierSilos.RefuseCreation(keyspace, earlier)
-        : keyspace.LeaderPolicy == LeaderPolicy.Spread && FindEarlier(ReleaseGate.LeaderPolicies, ring) is { } other
-            ? EarlierSilos.RefuseLeaderPolicy(keyspace.Name, other)
-        : FindFollowerCommitsRefusal(ring, keyspace.Name, keyspace.HasFollowerCommits)
-            ?? KeyspaceAdmission.FindExcess(ring, keyspace) ?? KeyspaceAdmission.FindReplaced(ring, keyspace)
+        : KeyspaceAdmission.FindExcess(ring, keyspace) ?? KeyspaceAdmission.FindReplaced(ring, keyspace)
             ?? FindAbsence(ring, keyspace);
 
     private Rejected? FindAbsence(RingSnapshot ring, KeyspaceDescriptor keyspace)
@@ -141,28 +135,10 @@ internal sealed partial class KeyspaceOrders(
             $"keyspace '{keyspace.Name}' is not created, because {shortfall}. Wait, or choose other datacenters for it");
     }
 
-    private Rejected? FindFollowerCommitsRefusal(RingSnapshot ring, string keyspace, bool turnsOn) =>
-        turnsOn && FindEarlier(ReleaseGate.FollowerAnswers, ring) is { } earlier
-            ? EarlierSilos.RefuseFollowerCommits(keyspace, earlier)
-            : null;
-
-    // Names a silo or datacenter that lacks a feature. At the first start, the ring lists no silos, or not those of the other datacenters.
-    // Then the membership table and the links tell.
-    private string? FindEarlier(ReleaseGate gate, RingSnapshot ring) => gate.Ask(ring).Earlier is { } earlier
-        ? EarlierSilos.Describe(earlier, ring)
-        : links.Datacenters
-            .Where(datacenter => topology.SilosOf(datacenter).Any(silo => gate.Admits(silo.Protocol) == false)
-                || (ring.Members.All(member => member.Datacenter != datacenter)
-                    && links.TryGetLink(datacenter, out var link) && gate.Admits(link.System?.Protocol) == false))
-            .Select(static datacenter => $"a silo of datacenter {datacenter}")
-            .FirstOrDefault();
-
     /// <inheritdoc cref="IKeyspaceResetGrain.ResetKeyspaceAsync"/>
     public Task<WriteResult> ResetAsync(string keyspace, Revision above, RingChange change) => EndAsync(keyspace, "", change, ring =>
         !ring.TryGetKeyspace(keyspace, out var present) ? throw new KeyNotFoundException($"there is no keyspace '{keyspace}'")
         : present.FirstIndex > above.Value ? ring
-        : FindEarlier(ReleaseGate.FirstIndex, ring) is { } earlier
-            ? throw new ArgumentException($"{earlier} runs an earlier release. Upgrade all silos first")
         : FindAbsence(ring, present.Changed) is { } absence ? throw new ArgumentException(absence.Detail)
         : WithNew(ring.WithDropped(keyspace, null, time.GetUtcNow()), present.Changed with { FirstIndex = above.Value }));
 
@@ -171,11 +147,8 @@ internal sealed partial class KeyspaceOrders(
             $"keyspace '{keyspace.Name}' cannot begin above revision {keyspace.FirstIndex}; at most {FirstNumbers.MaxAbove} is allowed")
         : ring.WithKeyspace(keyspace with
         {
-            FirstIndex = FindEarlier(ReleaseGate.FirstIndex, ring) is null
-                ? FirstNumbers.IndexAt(ring, keyspace.FirstIndex, time.GetUtcNow())
-                : 0,
+            FirstIndex = FirstNumbers.IndexAt(ring, keyspace.FirstIndex, time.GetUtcNow()),
             LeaderPolicy = LeaderPolicyOf(keyspace, ring),
-            Purpose = FindEarlier(ReleaseGate.Purposes, ring) is null ? keyspace.Purpose : null,
         });
 
     /// <summary>The policy with which a keyspace is created. One that exists keeps its own.</summary>
@@ -187,25 +160,7 @@ internal sealed partial class KeyspaceOrders(
     {
         try
         {
-            Rejected? refusal = null;
-            var written = await change(ring =>
-            {
-                var next = ring.WithChange(keyspace, altered);
-                refusal = altered.TurnsTransactionsOn && ring.TryGetKeyspace(keyspace, out var present) && !present.HasTransactions
-                    && FindEarlier(ReleaseGate.Transactions, ring) is { } earlier
-                    ? EarlierSilos.RefuseTransactions(keyspace, earlier)
-                    : altered.SplitAtBytes > 0 && FindEarlier(ReleaseGate.Splits, ring) is { } old ? EarlierSilos.RefuseSplit(keyspace, old)
-                    : altered.LeaderPolicy is not null && FindEarlier(ReleaseGate.LeaderPolicies, ring) is { } other
-                    ? EarlierSilos.RefuseLeaderPolicy(keyspace, other) : null;
-                refusal ??= FindFollowerCommitsRefusal(ring, keyspace, altered.FollowerCommits == true);
-                if (altered.Purpose is not null && FindEarlier(ReleaseGate.Purposes, ring) is { } forgetful)
-                {
-                    refusal ??= EarlierSilos.RefusePurpose(keyspace, forgetful);
-                }
-
-                return refusal is null ? next : ring;
-            });
-            return refusal ?? written;
+            return await change(ring => ring.WithChange(keyspace, altered));
         }
         catch (KeyNotFoundException exception)
         {
@@ -222,12 +177,8 @@ internal sealed partial class KeyspaceOrders(
         DropAsync(keyspace, "permanently ", change, ring => ring.WithoutKeyspace(keyspace, incarnation));
 
     /// <summary>Drops a keyspace, so that it can be restored.</summary>
-    public Task<WriteResult> DropAsync(string keyspace, ulong? incarnation, RingChange change) => DropAsync(keyspace, "", change, ring =>
-        FindEarlier(ReleaseGate.KeptDrops, ring) is { } earlier
-            ? throw new ArgumentException(
-                $"{earlier} runs an earlier release. It would erase its data at once. Upgrade all silos first, or drop the keyspace "
-                + "permanently, with --now")
-            : ring.WithDropped(keyspace, incarnation, time.GetUtcNow()));
+    public Task<WriteResult> DropAsync(string keyspace, ulong? incarnation, RingChange change) =>
+        DropAsync(keyspace, "", change, ring => ring.WithDropped(keyspace, incarnation, time.GetUtcNow()));
 
     /// <summary>Brings a dropped keyspace back.</summary>
     public Task<OperatorReply> RestoreAsync(string keyspace, ulong? drop, RingChange change) =>

@@ -47,7 +47,7 @@ internal sealed class NewcomerCheck(DatacenterLinks links, SiloAuthenticator gat
 
         if (link.System is not { } system)
         {
-            return $"the silos of datacenter '{datacenter.Name}' run release 0.1.0. Upgrade them first";
+            return $"the silos of datacenter '{datacenter.Name}' have not described their system yet. Try again";
         }
 
         var unknown = links.FoundingDatacenters.Append(datacenter.Name).Except(system.Datacenters).ToArray();

@@ -127,7 +127,7 @@ internal sealed class OperatorGrain(
         }
         catch (ArgumentException)
         {
-            return fail(ForgetSiloReply.NotSupported(datacenter).Failure!);
+            return fail(new Rejected(RejectionReason.Unavailable, $"the silos of datacenter {datacenter} are not ready"));
         }
 
         try

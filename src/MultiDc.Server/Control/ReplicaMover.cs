@@ -27,14 +27,6 @@ internal sealed class ReplicaMover(
         try
         {
             var ring = await records.GetRingAsync();
-            if (ReleaseGate.Growth.Ask(ring).Earlier is { } earlier)
-            {
-                return Refuse(
-                    RejectionReason.PreconditionFailed,
-                    $"silo {earlier.Silo} of datacenter {earlier.Datacenter} runs release 0.1.0, which cannot move replicas. Upgrade it "
-                    + "first");
-            }
-
             if (FindPlaces(seat, ring) is not { } places)
             {
                 return Refuse(RejectionReason.InvalidArgument, $"there is no replica {seat}");

@@ -22,8 +22,7 @@ internal sealed class RingRecall(ISiloStores stores, ISiloTopology topology, IDa
     /// <exception cref="Exception">A silo does not answer, or has not started yet.</exception>
     public async Task<RingSnapshot> FindAsync()
     {
-        // Silos of release 0.1.0 cannot answer.
-        SiloPlace[] silos = [.. topology.SilosOf(links.Local).Where(static silo => silo.Protocol != 0)];
+        SiloPlace[] silos = [.. topology.SilosOf(links.Local)];
         if (silos.Length == 0)
         {
             throw new InvalidOperationException("no silo of this datacenter can answer yet");

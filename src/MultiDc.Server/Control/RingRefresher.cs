@@ -41,16 +41,9 @@ internal sealed partial class RingRefresher(
         {
             // An activation that began while its silo was alone in the datacenter ends here, so that all callers reach the same one.
             var mustEnd = await hasMoved();
-            var silos = topology.SilosOf(links.Local);
-
-            // It still writes if a silo of release 0.1.0 takes over: the ring's shard rejects that silo unless the ring lists it.
-            if (!mustEnd || !silos.All(static silo => silo.Protocol > 0))
-            {
-                await ListSilosAsync(silos);
-            }
-
             if (!mustEnd)
             {
+                await ListSilosAsync(topology.SilosOf(links.Local));
                 await KeepAsync(grain);
                 await replicas.WakeAsync();
             }

@@ -21,9 +21,7 @@ internal static class SplitAdmission
                 ? "it has a single shard, so its applications may rely on one order of all changes, and on batches over any keys. "
                     + "If they do not, give --from-one"
             : null;
-        return ReleaseGate.Splits.Ask(ring).Earlier is { } earlier
-            ? EarlierSilos.RefuseSplit(keyspace.Name, EarlierSilos.Describe(earlier, ring))
-            : problem is not null ? Refuse(keyspace.Name, RejectionReason.PreconditionFailed, problem)
+        return problem is not null ? Refuse(keyspace.Name, RejectionReason.PreconditionFailed, problem)
             : KeyspaceAdmission.DescribeExcess(ring, children) is { } excess
                 ? Refuse(keyspace.Name, RejectionReason.LimitReached, $"with the old and the new shards, {excess}")
             : null;

@@ -68,8 +68,6 @@ internal sealed partial class SystemHerald(
         catch (Exception exception)
         {
             stoppingToken.ThrowIfCancellationRequested();
-
-            // It may be of an earlier release.
             LogNotTold(logger, link.Datacenter, exception.Message);
             return false;
         }

@@ -26,7 +26,7 @@ internal enum HeraldReply
 
 /// <summary>
 /// Hears from <see cref="SystemHerald"/>. The key is the datacenter's replica of the ring's shard, so the grain is on the silo that would
-/// found it. Silos before release 0.3.0 do not have this grain.
+/// found it.
 /// </summary>
 [Alias("MultiDc.ISystemHeraldGrain")]
 internal interface ISystemHeraldGrain : IGrainWithStringKey

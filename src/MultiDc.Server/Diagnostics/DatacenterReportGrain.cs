@@ -21,7 +21,7 @@ internal interface IDatacenterReportGrain : IGrainWithStringKey
     [Alias("Report")]
     Task<DatacenterReport> ReportAsync(ImmutableArray<ReportMark> marks, bool withMoves, SiloCredential credential);
 
-    /// <summary>Asks all silos of the datacenter what they have recorded. Release 0.2.0 does not know this call.</summary>
+    /// <summary>Asks all silos of the datacenter what they have recorded.</summary>
     /// <param name="marks">How much the caller has.</param>
     /// <param name="wantsSizes">True to let leaders count the bytes of their shards, for later reports.</param>
     /// <param name="credential">The caller's credential.</param>
@@ -29,7 +29,7 @@ internal interface IDatacenterReportGrain : IGrainWithStringKey
     [Alias("TellHistory")]
     Task<DatacenterHistory> TellHistoryAsync(ImmutableArray<HistoryMark> marks, bool wantsSizes, SiloCredential credential);
 
-    /// <summary>Where requests have come from since the last such call. Only with <see cref="ReleaseGate.LeaderPolicies"/>.</summary>
+    /// <summary>Where requests have come from since the last such call.</summary>
     [Alias("TakeOrigins")]
     Task<OriginCount[]> TakeOriginsAsync(SiloCredential credential);
 }
@@ -58,10 +58,9 @@ internal sealed class DatacenterReportGrain(
 
     public async Task<DatacenterHistory> TellHistoryAsync(ImmutableArray<HistoryMark> marks, bool wantsSizes, SiloCredential credential)
     {
-        var keepsHistory = topology.SilosOf(new(this.GetPrimaryKeyString()))
-            .ToLookup(static silo => ReleaseGate.History.Admits(silo.Protocol) == true);
-        var told = await Task.WhenAll(keepsHistory[true].Select(silo => silos.GetHistoryAsync(silo, marks, wantsSizes)));
-        return new([.. told.OfType<SiloHistory>()], [.. keepsHistory[false].Select(static silo => silo.Name)]);
+        var running = topology.SilosOf(new(this.GetPrimaryKeyString()));
+        var told = await Task.WhenAll(running.Select(silo => silos.GetHistoryAsync(silo, marks, wantsSizes)));
+        return new([.. told.OfType<SiloHistory>()], []);
     }
 
     public async Task<OriginCount[]> TakeOriginsAsync(SiloCredential credential)

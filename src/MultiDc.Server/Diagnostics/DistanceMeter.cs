@@ -46,14 +46,13 @@ internal sealed partial class DistanceMeter(
 
     private async Task MeasureAsync(DatacenterId other)
     {
-        // A silo's protocol is unknown until its metadata has arrived, which is no reason to wait.
-        var peers = topology.SilosOf(other).Where(static silo => ReleaseGate.LeaderPolicies.Admits(silo.Protocol) != false).ToArray();
+        var peers = topology.SilosOf(other).ToArray();
         if (peers.Length == 0 || !links.TryGetLink(other, out var link) || link is not SameClusterLink stretched)
         {
             return;
         }
 
-        // This call serves as a ping because all releases have it, and those since 0.4.0 answer it from memory.
+        // This call serves as a ping because silos answer it from memory.
         var startedAt = time.GetTimestamp();
         if (await silos.GetStoresAsync([peers[turn % peers.Length]]) is [not null])
         {

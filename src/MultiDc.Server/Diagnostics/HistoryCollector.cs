@@ -173,9 +173,7 @@ internal sealed partial class HistoryCollector(
         var name = link.Datacenter.Value;
         try
         {
-            // The gateway of an earlier release cannot even read the call.
-            return link.IsUp && (link is not RemoteClusterLink || ReleaseGate.History.Admits(link.System?.Protocol) == true)
-                && link.TryGetGrain<IDatacenterReportGrain>(name, out var grain)
+            return link.IsUp && link.TryGetGrain<IDatacenterReportGrain>(name, out var grain)
                 ? await grain.TellHistoryAsync(Archive.MarksOf(name), UptimeMs < Volatile.Read(ref sizesWantedUntilMs), gate.Own)
                     .WaitAsync(CallPatience, time, stoppingToken)
                 : null;

@@ -27,12 +27,11 @@ internal sealed class SystemGrain(
         [.. links.Datacenters],
         [.. links.Datacenters.Where(d => links.TryGetLink(d, out var link) && link.IsUp && !health.IsSilent(d) && !HasNoSilo(d))])
     {
-        Protocol = SiloTopology.Protocol,
+        Protocol = SiloProtocol.Current,
+        MinProtocol = SiloProtocol.Minimum,
         Identity = ring.Ring.Founding,
-        TakesBundles = !options.Value.ShowCallsToFilters
-            && links.Datacenters.SelectMany(topology.SilosOf).All(static silo => ReleaseGate.Bundles.Admits(silo.Protocol) == true),
-        AnswersProbes = links.Datacenters.SelectMany(topology.SilosOf)
-            .All(static silo => ReleaseGate.LinkProbes.Admits(silo.Protocol) == true),
+        TakesBundles = !options.Value.ShowCallsToFilters,
+        AnswersProbes = true,
         PreferredLeaders = [.. options.Value.PreferredLeaderDatacenters.Select(static name => new DatacenterId(name))],
         Unsteady = [.. links.Datacenters.Where(health.IsUnsteady)],
         WithoutSilos = [.. links.Datacenters.Where(HasNoSilo)],

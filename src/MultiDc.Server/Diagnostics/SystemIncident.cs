@@ -56,7 +56,7 @@ internal sealed record SystemIncident(
             .OrderByDescending(static one => one.Note.ToMs - one.Note.FromMs).Take(OwnNotes).ToArray();
         told.UnionWith(elections.Concat(own));
 
-        // A shard may elect several times. Long notes, and those of release 0.3.0, do not name all their shards.
+        // A shard may elect several times. Long notes do not name all their shards.
         var named = elections.SelectMany(static one => one.Note.ShardHashes ?? []).ToArray();
         var count = Math.Min(mostShards, elections.Sum(static one => one.Note.Count) - named.Length + named.Distinct().Count());
         var shards = HistoryEvent.CountShards(count);

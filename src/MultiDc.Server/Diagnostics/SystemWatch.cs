@@ -255,7 +255,7 @@ internal sealed partial class SystemWatch(
                 TimeoutException => "it does not answer in time",
 
                 // Orleans does not know the grain there.
-                ArgumentException => "its silos run an earlier release, which does not report its state",
+                ArgumentException => "its silos are not ready",
                 _ => exception.Message,
             });
         }

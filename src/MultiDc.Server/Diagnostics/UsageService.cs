@@ -20,11 +20,9 @@ internal interface IUsageService : IGrainService
     [Alias("GetReport")]
     Task<SiloReport> GetReportAsync(ImmutableArray<ReportMark> marks);
 
-    /// <summary>Only for silos with <see cref="ReleaseGate.History"/>.</summary>
     [Alias("GetHistory")]
     Task<SiloHistory> GetHistoryAsync(ImmutableArray<HistoryMark> marks, bool wantsSizes);
 
-    /// <summary>Only for silos with <see cref="ReleaseGate.LeaderPolicies"/>.</summary>
     [Alias("TakeOrigins")]
     Task<OriginCount[]> TakeOriginsAsync();
 }

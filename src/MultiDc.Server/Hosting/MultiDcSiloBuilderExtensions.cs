@@ -88,7 +88,8 @@ public static class MultiDcSiloBuilderExtensions
         {
             [DatacenterId.SiloMetadataKey] = options.Datacenter,
             [SiloTopology.WeightKey] = options.Weight.ToString(),
-            [SiloTopology.ProtocolKey] = SiloTopology.Protocol.ToString(CultureInfo.InvariantCulture),
+            [SiloTopology.ProtocolKey] = SiloProtocol.Current.ToString(CultureInfo.InvariantCulture),
+            [SiloTopology.MinProtocolKey] = SiloProtocol.Minimum.ToString(CultureInfo.InvariantCulture),
             [SiloTopology.AccessKey] = options.Access.Mode.ToString(),
             [SiloTopology.TlsKey] = options.Tls.IsOn ? $"{options.Tls.Mode}" : SiloTopology.Off,
         };

@@ -130,8 +130,7 @@ internal static class SiloServices
             .AddSingleton(static provider => provider.Create<SiloProbes>(
                 provider.Get<PumpScheduler>(), provider.Get<ILogger<SiloProbes>>()))
             .AddSingleton(provider => provider.Create<GrainRaftTransport>(
-                new OutboxOptions { MaxBytes = options.Memory.OutboxBytes }, provider.Get<PumpScheduler>(),
-                () => ReleaseGate.BulkLanes.Ask(provider.Get<RingView>().Ring).IsYes))
+                new OutboxOptions { MaxBytes = options.Memory.OutboxBytes }, provider.Get<PumpScheduler>()))
             .AddSingleton<ReplicaHomeClient>()
             .AddSingleton<IReplicaLocator>(static provider => provider.Get<ReplicaHomeClient>())
             .AddSingleton<ISiloStores>(static provider => provider.Get<ReplicaHomeClient>())
@@ -193,7 +192,6 @@ internal static class SiloServices
             .AddSingleton<StoredAccess>()
             .AddSingleton<AuditLog>()
             .AddSingleton<AccessGate>()
-            .AddSingleton<AccessFormats>()
             .AddSingleton<LeaseOwners>()
             .AddSingleton<ClientAddresses>()
             .AddSingleton<LoginHandler>()
@@ -278,6 +276,7 @@ internal static class SiloServices
         .AddSingleton<SiloKeyCheck>()
         .AddSingleton<IBackgroundJob>(static provider => provider.Get<SiloKeyCheck>())
         .AddSingleton<LinkProblems>()
+        .AddSingleton<RefusedSilos>()
         .AddSingleton(static provider => provider.Create<ProbeDialer>(
             provider.Get<IOptions<MultiDcOptions>>().Value.ClusterId, MachineNameResolver.Instance))
         .AddSingleton<ProbeTargets>()

@@ -32,7 +32,7 @@ internal sealed partial class LeaderMover(
             .. ring.Keyspaces.Where(one => one is { LeaderPolicy: LeaderPolicy.Auto or LeaderPolicy.Spread, FullDatacenters.Length: > 1 }
                 && view.LeadersOf(one.Group).Count == 0),
         ];
-        if (free.Length == 0 || !ReleaseGate.LeaderPolicies.Ask(ring).IsYes || !replicas.LeadsRing())
+        if (free.Length == 0 || !replicas.LeadsRing())
         {
             (plan, reports) = (new(), []);
             return;

@@ -81,7 +81,7 @@ internal sealed class LoadTrend
         }
     }
 
-    // Earlier clients may be anywhere. So they are no reason to come, and none to leave.
+    // Requests of unknown origin may come from anywhere. So they are no reason to come, and none to leave.
     private DatacenterId? JudgeMixedLoad(Middle middle, double total)
     {
         var unknown = sample.GetValueOrDefault(RequestOrigin.Unknown);

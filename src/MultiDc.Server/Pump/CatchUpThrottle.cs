@@ -15,14 +15,8 @@ internal sealed class CatchUpThrottle(TimeProvider time, ReplicaMetrics metrics)
     private const double LongestRetrySeconds = 1;
     private static readonly TimeSpan KeptFor = TimeSpan.FromSeconds(5);
 
-    // Clients up to release 0.5.0 send the timeout of one attempt, which says nothing about how long their callers wait.
-    private static readonly TimeSpan LongestAttempt = TimeSpan.FromSeconds(1.5);
-
     private readonly Lock gate = new();
     private readonly Dictionary<(SessionId, SessionSequence), (double Position, long AskedAt)> places = [];
-
-    // The refused writes that have shown their caller's timeout, so that their last attempts are not taken for those of an earlier client.
-    private readonly Dictionary<(SessionId, SessionSequence), long> timed = [];
     private volatile bool isOn;
     private double rate;
     private int maxPlaces;
@@ -61,8 +55,6 @@ internal sealed class CatchUpThrottle(TimeProvider time, ReplicaMetrics metrics)
                 (front, end, refusedAt) = (SavedSeconds * rate, 0, null);
                 places.Clear();
                 places.TrimExcess();
-                timed.Clear();
-                timed.TrimExcess();
             }
 
             isOn = bytesPerSecond is not null;
@@ -71,14 +63,6 @@ internal sealed class CatchUpThrottle(TimeProvider time, ReplicaMetrics metrics)
                 if (time.GetElapsedTime(place.AskedAt) > KeptFor)
                 {
                     places.Remove(write);
-                }
-            }
-
-            foreach (var (write, askedAt) in timed)
-            {
-                if (time.GetElapsedTime(askedAt) > KeptFor)
-                {
-                    timed.Remove(write);
                 }
             }
         }
@@ -90,13 +74,12 @@ internal sealed class CatchUpThrottle(TimeProvider time, ReplicaMetrics metrics)
     /// <param name="bytes">The size of its entry.</param>
     /// <param name="isUrgent">True if it never waits. Others wait longer because of it.</param>
     /// <param name="timeout">The timeout of the request.</param>
-    public Rejected? Admit(SessionId session, SessionSequence sequence, long bytes, bool isUrgent, TimeSpan timeout = default)
+    public Rejected? Admit(SessionId session, SessionSequence sequence, long bytes, bool isUrgent, TimeSpan timeout)
     {
         lock (gate)
         {
             // A turn that comes after the caller has given up is wasted. Under overload, nearly all turns would be.
-            var isTimed = timed.Remove((session, sequence)) || timeout > LongestAttempt;
-            var longestWait = isTimed ? Math.Min(timeout.TotalSeconds, LongestLineSeconds) : LongestLineSeconds;
+            var longestWait = Math.Min(timeout.TotalSeconds, LongestLineSeconds);
             Advance();
             var hasPlace = places.Remove((session, sequence), out var place);
             var position = hasPlace ? place.Position : end;
@@ -115,10 +98,6 @@ internal sealed class CatchUpThrottle(TimeProvider time, ReplicaMetrics metrics)
             if (hasPlace)
             {
                 places[(session, sequence)] = (position, countedAt);
-            }
-            else if (isTimed && timed.Count < maxPlaces)
-            {
-                timed[(session, sequence)] = countedAt;
             }
 
             refusedAt = countedAt;

@@ -29,7 +29,7 @@ internal sealed class ProbedReads
         var isKnown = peers.TryGetValue(member, out var known);
         if (isKnown && !frame.AnswersProbes)
         {
-            // Its silo has gone back to an earlier release.
+            // It has moved to a store that cannot answer probes.
             peers.TryRemove(member, out _);
         }
         else if (frame.AnswersProbes && setup.Probes is { } probes && known?.OpeningId != frame.OpeningId)

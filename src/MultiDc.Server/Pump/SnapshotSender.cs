@@ -6,8 +6,8 @@ namespace MultiDc.Server.Pump;
 
 /// <summary>
 /// Sends a view of the state to a follower, while the pump goes on. Several chunks are under way at the same time
-/// (<see cref="SnapshotWindow"/>). The follower takes them in their order. If a chunk arrives early, it waits there, but a follower of
-/// release 0.1.0 refuses it. Refused and lost chunks are sent again, so a broken connection does not end the snapshot.
+/// (<see cref="SnapshotWindow"/>). The follower takes them in their order. If a chunk arrives early, it waits there.
+/// Refused and lost chunks are sent again, so a broken connection does not end the snapshot.
 /// </summary>
 internal sealed class SnapshotSender(
     IRaftTransport transport, ReplicaSender sender, ReplicaPumpOptions options, RefillRate rate, TimeProvider time, ReplicaMetrics metrics,

@@ -9,7 +9,7 @@ namespace MultiDc.Server.Replicas;
 /// <summary>Makes what an opening of a replica needs to find the others of its group, and to speak to them.</summary>
 internal sealed class GroupContacts(
     ReplicaRecords records, HomeClaims claims, IDatacenterLinks links, SiloAuthenticator authenticator, RingView view,
-    ReplicaMetrics metrics, TimeProvider time)
+    RefusedSilos refused, ReplicaMetrics metrics, TimeProvider time)
 {
     public GroupPlaces FindPlaces(ReplicaAddress replica, Opened opened, Func<KnownConfiguration> known) =>
         new(replica, opened, links, view, known);
@@ -24,5 +24,9 @@ internal sealed class GroupContacts(
 
     public RejoinHandshake NewHandshake(
         ReplicaAddress replica, Opened opened, GroupPlaces places, Func<Task<NotHere?>> findSuccessor, ILogger logger) =>
-        new(replica, opened, places, records, links, authenticator.Own, metrics, time, logger) { FindSuccessor = findSuccessor };
+        new(replica, opened, places, records, links, authenticator.Own, metrics, time, logger)
+        {
+            FindSuccessor = findSuccessor,
+            MayPresentTo = refused.MayPresentToAsync,
+        };
 }

@@ -57,7 +57,7 @@ internal sealed partial class ReplicaActivation(
 
     /// <summary>Not null if the replica's keyspace has registers.</summary>
     public NoSuchReplica? Absence => !policies.Ring.HasRegistersAs(address.Shard.Keyspace) ? null
-        : new($"keyspace '{Names.KeyspaceOf(address.Shard.Keyspace)}' has registers, and needs a client of release 0.3.0 or later");
+        : new($"keyspace '{Names.KeyspaceOf(address.Shard.Keyspace)}' has registers, so it has no Raft replicas");
 
     /// <summary>Tells a caller why the replica does not serve.</summary>
     public ReadRejected NotServed =>
@@ -95,7 +95,7 @@ internal sealed partial class ReplicaActivation(
 
     /// <summary>Tells all silos to forget where the replica was.</summary>
     public void TellPlace() => _ = homes.ForgetPlaceAsync(
-        [.. links.Datacenters.SelectMany(topology.SilosOf).Where(static silo => silo.Protocol > 0)], address.Seat().ToString());
+        [.. links.Datacenters.SelectMany(topology.SilosOf)], address.Seat().ToString());
 
     public Task CloseAsync() => closing.CancelAsync();
 

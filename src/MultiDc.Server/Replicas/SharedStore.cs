@@ -43,7 +43,7 @@ internal sealed class SharedStore(
 
     private async Task<(IReadOnlyList<SiloPlace> Others, bool HaveAllAnswered)> FindAsync()
     {
-        SiloPlace[] all = [.. topology.SilosOf(links.Local).Where(silo => silo.Protocol != 0 && !silo.Address.Equals(self.SiloAddress))];
+        SiloPlace[] all = [.. topology.SilosOf(links.Local).Where(silo => !silo.Address.Equals(self.SiloAddress))];
         var stores = await silos.GetStoresAsync(all);
         return ([.. all.Where((_, i) => stores[i] == store.Identity.StoreId)], !stores.Contains(null));
     }

@@ -47,9 +47,7 @@ internal sealed partial class RingMender(
 
         if (silent.Length > 0)
         {
-            return NotYet(
-                $"{why}. The last good ring is restored as soon as these datacenters answer: {string.Join(", ", silent)}. "
-                + "Silos of release 0.1.0 cannot");
+            return NotYet($"{why}. The last good ring is restored as soon as these datacenters answer: {string.Join(", ", silent)}");
         }
 
         if (newest is null)
@@ -88,7 +86,7 @@ internal sealed partial class RingMender(
     }
 
     /// <summary>
-    /// The newest of some rings. Null if none of them was ever written. A ring that a silo of release 0.1.0 has passed on lacks the dropped
+    /// The newest of some rings. Null if none of them was ever written. A copy that a silo of release 0.1.0 has stored lacks the dropped
     /// keyspaces.
     /// </summary>
     internal static RingSnapshot? FindNewest(IEnumerable<RingSnapshot?> rings) => rings.OfType<RingSnapshot>()

@@ -6,8 +6,7 @@ using Orleans.Services;
 namespace MultiDc.Server.Serving;
 
 /// <summary>
-/// Takes bundles from the other silos of its datacenter. Orleans hashes the name and the namespace, so they must stay. Only with
-/// <see cref="ReleaseGate.ForwardedBundles"/>.
+/// Takes bundles from the other silos of its datacenter. Orleans hashes the name and the namespace, so they must stay.
 /// </summary>
 [Alias("MultiDc.IBundleService")]
 internal interface IBundleService : IGrainService

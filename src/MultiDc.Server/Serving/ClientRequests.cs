@@ -31,9 +31,6 @@ internal sealed class ClientRequests(
 
     private readonly FollowerCommits followerCommits = new(address.Shard, policies, time);
 
-    /// <summary>True if the leader understands a follower's request for a read index.</summary>
-    public bool MayAskLeader => ReleaseGate.FollowerAnswers.Ask(policies.Ring).IsYes;
-
     private ReplicaPump? Pump => activation.Running?.Pump;
 
     // A request that a transaction holds up for this long is told so, and comes back. Otherwise its client would take the silence for
@@ -318,20 +315,12 @@ internal sealed class ClientRequests(
             : activation.Running?.LeaderChange.WaitAsync(timeout, isWrite) ?? new(timeout);
 
     private WriteCommand CommandOf(WriteRequest request, byte[]? ticket) =>
-        new(request.Session, request.Sequence, WithGrant(WithoutUnknownIndexes(request.Operation), ticket))
+        new(request.Session, request.Sequence, WithGrant(request.Operation, ticket))
         {
-            // Without the clock the write finds no such lease, on silos of every release.
-            ClockMilliseconds =
-                KeyExpiry.IsUsedBy(request.Operation.Content) && ReleaseGate.ShardClocks.Ask(policies.Ring).IsYes ? 0 : null,
+            ClockMilliseconds = KeyExpiry.IsUsedBy(request.Operation.Content) ? 0 : null,
         };
 
-    // While an earlier silo runs, no shard gets a tracker, so the batch has the same effect.
-    private WriteOperation WithoutUnknownIndexes(WriteOperation operation) =>
-        operation is BatchOperation { Maintains: not null } batch && !ReleaseGate.Trackers.Ask(policies.Ring).IsYes
-            ? batch with { Maintains = null }
-            : operation;
-
-    /// <summary>The operation as a leader logs it in a system without permissions or earlier silos.</summary>
+    /// <summary>The operation as a leader logs it in a system without permissions.</summary>
     public static WriteOperation WithGrant(WriteOperation operation) =>
         NewLease.FindGrant(operation) is { } grant ? (BatchOperation)operation with { Grant = grant } : operation;
 
@@ -342,13 +331,12 @@ internal sealed class ClientRequests(
             return owners.WithOwner(grant, address.Shard, ticket);
         }
 
-        // Without the grant the batch finds no such lease, on silos of every release.
-        return NewLease.FindGrant(operation) is { } asked && ReleaseGate.LeasesInBatches.Ask(policies.Ring).IsYes
+        return NewLease.FindGrant(operation) is { } asked
             ? (BatchOperation)operation with { Grant = owners.WithOwner(asked, address.Shard, ticket) }
             : operation;
     }
 
-    // Clients up to release 0.3.0 do not mark their renewals.
+    // An application that renews its leases itself may not mark the renewals.
     private static bool HasPriority(WriteRequest request) => request.HasPriority || request.Operation is KeepAliveOperation;
 
     private WriteTrace? TraceOf(WriteRequest request) => WriteTrace.Begin(request.TraceParent, address, time);
@@ -367,36 +355,13 @@ internal sealed class ClientRequests(
             new(RejectionReason.NotReady, "a split has not opened the shard yet"),
         FinishOperation or AskOperation => null,
         PrepareOperation prepare => RefusalOf(prepare.WithoutLock()),
-        var operation => RefusalOf(operation?.Content!) ?? RefusalOfIndexes(operation),
+        var operation => RefusalOf(operation?.Content!),
     };
-
-    private Rejected? RefusalOfIndexes(WriteOperation? operation)
-    {
-        if (operation is not (TrackOperation or BatchOperation { Maintains: not null }))
-        {
-            return null;
-        }
-
-        var gate = ReleaseGate.Trackers.Ask(policies.Ring);
-        if (gate.IsUnknown)
-        {
-            return new(RejectionReason.NotReady, "this silo does not know yet whether all silos support indexes");
-        }
-
-        return operation is TrackOperation && gate.Earlier is { } earlier ? TrackOperation.RefusalBeside(earlier) : null;
-    }
 
     private Rejected? RefusalOf(WriteOperation operation) =>
         (OperationLimits.DescribeProblem(operation) ?? policies.DescribeProblem(address.Shard.Keyspace, operation)) is { } problem
             ? new(RejectionReason.InvalidArgument, problem)
-        : RefusalByQuota(operation) is { } full ? full
-        : KeyExpiry.IsUsedBy(operation) && ReleaseGate.ShardClocks.Ask(policies.Ring).IsUnknown
-            ? new(RejectionReason.NotReady, "this silo does not know yet whether all silos can keep a time to live")
-        : operation.UsesPrefixes && ReleaseGate.PrefixesInBatches.Ask(policies.Ring) is { IsYes: false } gate
-            ? gate.Earlier is { } earlier
-                ? new(RejectionReason.InvalidArgument, $"silo {earlier.Silo} cannot apply a batch with a prefix. Upgrade it first")
-                : new(RejectionReason.NotReady, "this silo does not know yet whether all silos can apply a batch with a prefix")
-        : null;
+            : RefusalByQuota(operation);
 
     // "wait" completes a reply that has met a transaction, and returns any other as it is.
     private async Task<TReply> ReadAsync<TReply>(
@@ -418,10 +383,9 @@ internal sealed class ClientRequests(
             return Fail(ReadRejected.By(RejectionReason.NotLeader, "this follower's silo is degraded", target.Status.Leader?.Seat()));
         }
 
-        var allowsFollower = asksFollower && MayAskLeader;
         try
         {
-            if (gets is not null && target.ReadsFromDisk && (allowsFollower || target.Status.Role == RaftRole.Leader))
+            if (gets is not null && target.ReadsFromDisk && (asksFollower || target.Status.Role == RaftRole.Leader))
             {
                 var reading = target.ReadAheadAsync(gets.Select(static get => get.Key), MaxReplyBytesOfPart);
                 await reading.WaitAsync(left, time)
@@ -436,7 +400,7 @@ internal sealed class ClientRequests(
             var reply = await (isUnconfirmed
                 ? target.ReadOwnStateAsync(
                     state => time.GetElapsedTime(startedAt) < timeout ? read(held, state) : new(refuse(Late)), Refuse, mayBeRewound: true)
-                : target.ReadAsync(state => read(held, state), Refuse, left, hasPriority, allowsFollower)).WaitAsync(left, time);
+                : target.ReadAsync(state => read(held, state), Refuse, left, hasPriority, asksFollower)).WaitAsync(left, time);
             if (wait is null)
             {
                 return reply;
@@ -452,7 +416,7 @@ internal sealed class ClientRequests(
         }
         finally
         {
-            if (!isRefused && (allowsFollower || CountsRequests))
+            if (!isRefused && (asksFollower || CountsRequests))
             {
                 metrics.AnsweredReads(gets?.Length ?? 1, time.GetElapsedTime(startedAt));
                 CountOrigin(gets?[0].Origin ?? 0, gets?.Length ?? 0, hasPriority);
@@ -490,8 +454,7 @@ internal sealed class ClientRequests(
         }
     }
 
-    // A client of an earlier version believes that every keyspace is split by hash. It would look for the key in the wrong shard, and find
-    // nothing.
+    // A client that looks for a key in the wrong shard must not be told that the key is absent.
     public ReadRejected? DescribeOtherShard(ReadOnlySpan<byte> key) => Pump is { Range: { Hashes: null } range } && !range.Contains(key)
         ? new(RejectionReason.WrongShard, $"shard {address.Shard} has {range}")
         : null;

@@ -43,6 +43,5 @@ internal sealed class FollowerCommits(ShardId shard, RingView policies, TimeProv
         return limit.Left;
     }
 
-    private bool IsEnabled() => policies.Ring.TryGetGroup(shard.Keyspace, out var keyspace) && keyspace.HasFollowerCommits
-        && ReleaseGate.FollowerAnswers.Ask(policies.Ring).IsYes;
+    private bool IsEnabled() => policies.Ring.TryGetGroup(shard.Keyspace, out var keyspace) && keyspace.HasFollowerCommits;
 }

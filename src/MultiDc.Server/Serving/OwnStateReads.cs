@@ -122,7 +122,7 @@ internal sealed class OwnStateReads(ReplicaAddress address, ReplicaActivation ac
 
         var isQuorumWithLeader =
             replica.Pump.Status is { IsConfigurationCommitted: true, Configuration: { IsJoint: false, Voters.Length: <= 3 } };
-        if (isQuorumWithLeader && requests.MayAskLeader && !options.Value.UnsafeFollowerReadsWithoutReadIndex)
+        if (isQuorumWithLeader && !options.Value.UnsafeFollowerReadsWithoutReadIndex)
         {
             return await requests.ReadAsync(request with { AllowsFollower = true });
         }
@@ -167,25 +167,6 @@ internal sealed class OwnStateReads(ReplicaAddress address, ReplicaActivation ac
         () => ReadOwnAsync(
             replica, request.Key, default, request.MaxStaleness is null ? ReadLevelKind.Local : ReadLevelKind.BoundedStaleness, null, left)
             .WaitAsync(left, time));
-
-    /// <summary>Reads the ring, if this is a replica of its shard. Null if there is none, or it is not readable.</summary>
-    public async Task<RingSnapshot?> ReadRingAsync()
-    {
-        // Without a ring, the shard would be less protected than with an older one.
-        var entry = activation.Running is { } replica
-            ? await replica.Pump.ReadOwnStateAsync(
-                state => KeyValueReader.GetAsync(state, RingShard.Key), static _ => null, mayBeRewound: true)
-            : null;
-        try
-        {
-            return entry is null ? null : RingSnapshotJson.Deserialize(entry.Value.Span);
-        }
-        catch (FormatException)
-        {
-            // The ring grain reports and repairs it.
-            return null;
-        }
-    }
 
     // Null if the state is older.
     private Task<ReadResult?> ReadOwnAsync(

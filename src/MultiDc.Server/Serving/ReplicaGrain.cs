@@ -8,6 +8,7 @@ using MultiDc.Server.Access;
 using MultiDc.Server.Basics;
 using MultiDc.Server.Registers;
 using MultiDc.Server.Replicas;
+using MultiDc.Server.Replicas.Openings;
 using MultiDc.Server.Replicas.Placement;
 using MultiDc.Server.Ring;
 using MultiDc.Storage;
@@ -63,10 +64,10 @@ internal sealed class ReplicaGrain(
                 + "the datacenter's second replica ends with #2");
         }
 
+        systemGate = Names.IsSystemKeyspace(address.Shard.Keyspace) ? new(gate) : null;
         clientAccess = access.IsOn ? NewClientAccess() : null;
         if (await FindOccupantAsync() is { } member)
         {
-            systemGate = Names.IsSystemKeyspace(address.Shard.Keyspace) ? NewSystemGate(() => ReadRingAsync(member)) : null;
             occupant = member;
             door.Open(address, this);
             if (await LeaveIfElsewhereAsync(member))
@@ -85,7 +86,6 @@ internal sealed class ReplicaGrain(
         status = ActivatorUtilities.CreateInstance<StatusRequests>(ServiceProvider, lifecycle);
         acceptor = Names.IsAcceptor(address.Shard.Keyspace)
             ? ActivatorUtilities.CreateInstance<AcceptorRequests>(ServiceProvider, lifecycle.Activation) : null;
-        systemGate = Names.IsSystemKeyspace(address.Shard.Keyspace) ? NewSystemGate(ownReads.ReadRingAsync) : null;
         if (!address.IsSeat())
         {
             door.Open(address, this);
@@ -135,9 +135,6 @@ internal sealed class ReplicaGrain(
         return !await records.IsSeatedAsync(member);
     }
 
-    private SystemShardGate NewSystemGate(Func<Task<RingSnapshot?>> readRing) =>
-        new(gate, links, readRing) { IsStrict = access.Mode == AccessMode.Enforce || Names.IsAcceptor(address.Shard.Keyspace) };
-
     private async ValueTask<ReplicaAddress?> FindOccupantAsync()
     {
         try
@@ -157,9 +154,6 @@ internal sealed class ReplicaGrain(
         isLeaving = true;
         DeactivateOnIdle();
     }
-
-    private Task<RingSnapshot?> ReadRingAsync(ReplicaAddress member) =>
-        door.Find(member)?.ownReads.ReadRingAsync() ?? Task.FromResult<RingSnapshot?>(null);
 
     // The lifecycle is null if the key was rejected, or if the grain passes calls on.
     public override async Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
@@ -184,10 +178,7 @@ internal sealed class ReplicaGrain(
 
     private async Task CheckAndServeAsync(IIncomingGrainCallContext context)
     {
-        if (systemGate is { } system)
-        {
-            await system.RequireAsync(context);
-        }
+        systemGate?.Require(context);
 
         // System shards serve only silos, except that they say how they are.
         if (clientAccess is { } clients && SeatForwarder.IsOfClient(context)
@@ -340,18 +331,9 @@ internal sealed class ReplicaGrain(
 
     public async Task<PresentationReply> PresentAsync(DatacenterId from, Presentation presentation, SiloCredential credential)
     {
-        var other = GroupMember.Of(address.Shard, from, presentation.Member, presentation.StoreId);
-        var reply = await peerRequests.PresentAsync(other, presentation);
-        if (reply.Verdict == PresentationVerdict.Accepted)
-        {
-            systemGate?.Hear(other.Replica.Place.Seat(), presentation.Protocol);
-            if (address.Shard == ShardId.Ring && presentation.Protocol == 0)
-            {
-                ActivatorUtilities.CreateInstance<DowngradeNotice>(ServiceProvider).WriteAsync(from).Ignore();
-            }
-        }
-
-        return reply;
+        ServiceProvider.GetRequiredService<RefusedSilos>().RequireAccepted(from, presentation);
+        return await peerRequests.PresentAsync(
+            GroupMember.Of(address.Shard, from, presentation.Member, presentation.StoreId), presentation);
     }
 
     public Task<JoinReply> JoinAsync(DatacenterId from, Guid storeId, bool isWitness, SiloCredential credential, int ordinal) =>

@@ -1,6 +1,7 @@
 using MultiDc.Grains;
 using MultiDc.Server.Basics;
 using MultiDc.Server.Replicas;
+using MultiDc.Server.Replicas.Openings;
 using MultiDc.Server.Replicas.Suspicion;
 using MultiDc.Server.Ring.Membership;
 
@@ -8,7 +9,8 @@ namespace MultiDc.Server.Serving;
 
 /// <summary>Tells callers how a replica is.</summary>
 internal sealed class StatusRequests(
-    ReplicaLifecycle lifecycle, ILocalSiloDetails silo, MembershipTableRepair membership, HealthMonitor health, LinkProblems links)
+    ReplicaLifecycle lifecycle, ILocalSiloDetails silo, MembershipTableRepair membership, HealthMonitor health, LinkProblems links,
+    RefusedSilos refused)
 {
     /// <summary>For the testing host, which cannot see the internal members of a status.</summary>
     public static bool IsFetchingHistory(ReplicaStatus status) => status.IsFetchingHistory;
@@ -46,7 +48,9 @@ internal sealed class StatusRequests(
         {
             SlowFlush = flush >= SiloHealth.LeastSlowFlush ? flush : null,
             LinkProblems = links.Current,
+            RefusedSilos = refused.Describe(),
         };
-        return described is { Verdicts: [], IsStoreHung: false, SlowFlush: null, LinkProblems: null } ? null : described;
+        var isUnremarkable = described is { Verdicts: [], IsStoreHung: false, SlowFlush: null, LinkProblems: null, RefusedSilos: null };
+        return isUnremarkable ? null : described;
     }
 }

@@ -189,7 +189,7 @@ internal sealed class SplitDriver(ISplitCalls calls, TimeProvider time)
 
     private async Task<string?> OpenAsync(RingSnapshot ring, KeyspaceDescriptor keyspace)
     {
-        // A client that meets a retired parent asks its datacenter for the ring. Those of earlier releases ask only once.
+        // A client that meets a retired parent asks its datacenter for the ring.
         await calls.TellRingAsync(ring);
         var parents = keyspace.Parents!;
         var families = Enumerable.Range(0, keyspace.ShardCount).GroupBy(child => keyspace.ParentOf(child, parents));

@@ -9,7 +9,7 @@ internal abstract record KeyValueCommand
 {
     /// <summary>
     /// The leader's reading of the shard's clock, which the pump fills in. Null if the command needs none. Only a write and an
-    /// <see cref="ExpireKeysCommand"/> can have one. Release 0.2.0 cannot read such a command.
+    /// <see cref="ExpireKeysCommand"/> can have one.
     /// </summary>
     public ulong? ClockMilliseconds { get; init; }
 }

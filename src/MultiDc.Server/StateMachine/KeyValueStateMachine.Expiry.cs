@@ -17,7 +17,7 @@ internal sealed partial class KeyValueStateMachine
     private const ulong MaxStepMilliseconds = 1 << 22;
     private static readonly ulong MaxLengthMilliseconds = (ulong)KeyExpiry.MaxLength.TotalMilliseconds;
 
-    // Without the clock a write must have the same result as on a silo of release 0.2.0.
+    // A stored write without the clock must have the result that release 0.2.0 gave it.
     private bool commandHasClock;
 
     /// <summary>The shard's clock, as the last entry with a clock has set it.</summary>

@@ -8,7 +8,7 @@ namespace MultiDc.Server.StateMachine;
 /// 0x20 0xFF (8 times)  the state: version 4 (1), phase (1), split (8), attempt (8), round (4), position, opened at (8)
 /// 0x60 round (4) row   the row has changed in the round: version (1)
 /// </code>
-/// Release 0.3.0 would serve a sealed or closed shard. It takes the state for a session that it cannot read, and stops.
+/// The state is stored among the sessions, so that a program that does not know it stops instead of serving a sealed or closed shard.
 /// </summary>
 internal static partial class StateRows
 {

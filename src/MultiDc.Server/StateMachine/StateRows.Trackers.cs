@@ -7,7 +7,7 @@ namespace MultiDc.Server.StateMachine;
 /// <code>
 /// 0x20 0xFF (7 times) 0xFE  version 5 (1), number of trackers (4), for each: generation (8), 1 if complete or else 0 (1), the index
 /// </code>
-/// Release 0.5.0 would write states without marks. It takes the row for a session that it cannot read, and stops.
+/// The row is stored among the sessions, so that a program that does not know it stops instead of writing states without marks.
 /// </summary>
 internal static partial class StateRows
 {

@@ -11,7 +11,7 @@ namespace MultiDc.Server.StateMachine;
 /// 0x50 attempt   intent: version (1), the index of its prepare (8), the part
 /// 0x51 attempt   decision: version (1), the participants
 /// </code>
-/// Release 0.2.0 would ignore intents in a snapshot, and diverge. It takes the mark for a session that it cannot read, and stops.
+/// The mark is stored among the sessions, so that a program that does not know intents stops instead of ignoring them.
 /// </summary>
 internal static partial class StateRows
 {

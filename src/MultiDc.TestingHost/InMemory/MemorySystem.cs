@@ -26,7 +26,7 @@ internal sealed class MemorySystem : IDatacenterLinks, IRingGrain, ISystemGrain,
         registers = new(this);
         ring = FirstNumbers.RingAt(time.GetUtcNow()) with
         {
-            Members = [.. Datacenters.Select(static one => new RingMember(SiloOf(one), one, 1) { Protocol = SiloTopology.Protocol })],
+            Members = [.. Datacenters.Select(static one => new RingMember(SiloOf(one), one, 1) { Protocol = SiloProtocol.Current })],
         };
     }
 

@@ -131,7 +131,6 @@ internal sealed class BusySystem : FaultyClient, IMultiDcClient
 
     public Task<IReadOnlyList<KeyspaceDescriptor>?> ListKeyspacesAsync() => plain.ListKeyspacesAsync();
 
-    // Its silos tell no protocol, like those of release 0.1.0.
     Task<RingSnapshot?> IMultiDcClient.GetRingAsync(CancellationToken cancellationToken) => Task.FromResult<RingSnapshot?>(
         new(new(RingVersion), [.. Datacenters.Select(static datacenter => new RingMember("a", datacenter, 1))], []));
 

@@ -80,7 +80,7 @@ public sealed class BackupServiceTests
     }
 
     [Fact]
-    public async Task A_silo_of_an_earlier_release_that_holds_the_lock_in_default_excludes_the_writer()
+    public async Task Another_silo_that_holds_the_lock_in_default_excludes_the_writer()
     {
         using var memory = new InMemoryMultiDc();
         await memory.Client.CreateKeyspaceAsync("backup-lock", 1);

@@ -227,9 +227,9 @@ public sealed class ChainTests : IAsyncLifetime
         await UntilAsync("a point", () => writer.Status.Keyspaces is [{ HasPoint: true }]);
         var (work, keyspace) = (writer.Work, writer.Work.View.Keyspaces.Single());
         var now = await CommonMoment.ReadRevisionsAsync(system, keyspace, work.Source.Timeout, default);
-        using var log = new ChainLog(work, (await Bench.ListAsync())[0].Name, null, now, new(work.Source, keyspace, null), true);
+        using var log = new ChainLog(work, (await Bench.ListAsync())[0].Name, null, now, new(work.Source, keyspace, null));
         var orphan = new SeenPart(new(1, now.RevisionOf(1)!.Value.Value), new(Decider: 0, 1, 1, 0, PreparedAt: 1));
-        Assert.Equal(now, (await new PointFinder(work, log, isTold: true, [orphan]).FindAsync(keyspace, default))!.Cut.Revisions);
+        Assert.Equal(now, (await new PointFinder(work, log, [orphan]).FindAsync(keyspace, default))!.Cut.Revisions);
 
         // The decision of a part that came later may still be on its way.
         SeenPart[] others =

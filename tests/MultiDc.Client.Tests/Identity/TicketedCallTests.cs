@@ -41,7 +41,7 @@ public sealed class TicketedCallTests
     {
         login.IsFinal = isFinal;
         login.Ticket.SetResult(null);
-        world.CreateKeyspace = static (_, _) => Task.FromResult<WriteResult>(new Rejected(RejectionReason.LoginRequired, "log in"));
+        world.DefineKeyspace = static (_, _) => Task.FromResult<WriteResult>(new Rejected(RejectionReason.LoginRequired, "log in"));
         Assert.True(new TicketedLinks(world, login).TryGetLink(FakeDatacenters.A, out var link));
         Assert.True(link.TryGetGrain<IRingGrain>("a", out var ring));
         var refused = Assert.IsType<Rejected>(await ring.CreateKeyspaceAsync(new("orders", 1, [FakeDatacenters.A])));

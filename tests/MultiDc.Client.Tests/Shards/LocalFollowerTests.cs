@@ -64,7 +64,7 @@ public sealed class LocalFollowerTests
     }
 
     [Fact]
-    public async Task A_scan_goes_to_the_follower_and_an_old_silo_that_refuses_it_still_serves_gets()
+    public async Task A_scan_goes_to_the_follower_and_one_that_refuses_it_still_serves_gets()
     {
         using var known = await KnownLeader.CreateAsync(65);
         var asked = new List<(DatacenterId, bool)>();

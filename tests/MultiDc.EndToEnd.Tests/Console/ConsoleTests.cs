@@ -37,7 +37,7 @@ public sealed class ConsoleTests(SharedPlayground shared, ITestOutputHelper outp
             await playground.UntilAsync("the streams are written", async () => await client.PutAsync("default", key, value) is Applied);
         }
 
-        // An application of release 0.5.0, whose silo reports no datacenter.
+        // An application whose stored report names no datacenter.
         var cluster = JsonSerializer.Serialize($"{Markup}cluster");
         var silo = $$"""x 1:{"id":"7","cluster":{{cluster}},"address":"a","relay":"r","certificate":"c"}""";
         const string Lease = "multidc.lock/post/global/{post}/silos/7";

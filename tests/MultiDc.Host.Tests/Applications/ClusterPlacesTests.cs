@@ -23,7 +23,7 @@ public sealed class ClusterPlacesTests
     }
 
     [Fact]
-    public void A_silo_of_an_earlier_release_is_drawn_with_the_newer_silos_of_its_cluster()
+    public void A_silo_without_a_datacenter_is_drawn_with_the_other_silos_of_its_cluster()
     {
         AddSilo("eu", null);
         AddSilo("eu", "east");

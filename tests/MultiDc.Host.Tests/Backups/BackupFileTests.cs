@@ -9,7 +9,7 @@ namespace MultiDc.Host.Tests.Backups;
 /// <summary>The files of a backup: their bytes, and what is said when they are damaged.</summary>
 public sealed class BackupFileTests : IDisposable
 {
-    // Backups of this version, which every later version reads.
+    // A backup of format 1, which every version reads.
     private static readonly string Golden = Repository.PathOf("tests", "MultiDc.Host.Tests", "Backups", "Golden");
 
     private readonly BackupRun run = new(new BusySystem(TimeProvider.System));
@@ -20,26 +20,31 @@ public sealed class BackupFileTests : IDisposable
 
     [Fact]
     [Trait("Check", "true")]
-    public void A_backup_has_the_same_bytes_as_ever()
+    public void A_backup_has_the_same_bytes_as_ever_except_for_its_formats()
     {
-        Store();
+        var manifest = run.Folder.ManifestOf(Store().Id);
         var files = FilesIn(run.Path).Where(static file => file != "lock").ToArray();
         Assert.Equal(FilesIn(Golden), files);
-        Assert.All(files, file =>
+        Assert.All(files.Where(static file => !file.EndsWith(".jsonl", StringComparison.Ordinal)), file =>
             Assert.Equal(File.ReadAllBytes(Path.Combine(Golden, file)), File.ReadAllBytes(Path.Combine(run.Path, file))));
+        Assert.Equal(File.ReadAllBytes($"{Golden}-format-3.jsonl"), File.ReadAllBytes(manifest));
     }
 
     [Fact]
-    public void A_time_to_live_that_an_earlier_release_would_cut_makes_it_format_2()
+    public void A_backup_of_format_1_is_read_whole()
     {
-        var first = Store();
-        var keyspace = first.Keyspaces[0];
-        var longer = keyspace with { Leases = keyspace.Leases.ToDictionary(static lease => lease.Key, _ => first.To.AddDays(90)) };
-        (first with { Id = "2026-12-23T00-00-00Z", Keyspaces = [longer] }).Write(run.Folder);
+        var written = Store();
+        var manifest = run.Folder.ManifestOf(written.Id);
+        File.Copy(Path.Combine(Golden, Path.GetRelativePath(run.Path, manifest)), manifest, overwrite: true);
 
-        var file = Path.Combine(run.Path, "backups", "2026-12-23T00-00-00Z.jsonl");
-        Assert.StartsWith("""{"type":"backup","format":2,"id":""", File.ReadAllText(file), StringComparison.Ordinal);
-        Assert.Equal(first.To.AddDays(90), run.Newest.Keyspaces[0].Leases.Values.Distinct().Single());
+        (run.Newest with { Id = "2026-12-23T00-00-00Z" }).Write(run.Folder);
+        (written with { Id = "2026-12-24T00-00-00Z" }).Write(run.Folder);
+
+        Assert.Equal(LinesOf("2026-12-24T00-00-00Z"), LinesOf("2026-12-23T00-00-00Z"));
+
+        // The last line is a checksum, which includes the name.
+        IEnumerable<string> LinesOf(string id) =>
+            File.ReadAllLines(run.Folder.ManifestOf(id))[..^1].Select(line => line.Replace(id, "", StringComparison.Ordinal));
     }
 
     private static string[] FilesIn(string folder) =>
@@ -147,7 +152,7 @@ public sealed class BackupFileTests : IDisposable
             Assert.True(cut.ExitCode == 7 && cut.Error.Contains(file, StringComparison.Ordinal), $"{at}: {cut}");
         }
 
-        var later = Encoding.UTF8.GetString(whole).Replace("\"format\":1,\"id\"", "\"format\":4,\"id\"", StringComparison.Ordinal);
+        var later = Encoding.UTF8.GetString(whole).Replace("\"format\":3,\"id\"", "\"format\":4,\"id\"", StringComparison.Ordinal);
         await File.WriteAllTextAsync(file, later);
         Assert.Equal(
             $"multidc: {file} has format 4, and this version of multidc reads formats 1 to 3\n", (await run.RunAsync("list")).Error);

@@ -89,9 +89,6 @@ public sealed class BackupRestoreTests : IDisposable
         var told = await run.DoAsync("restore", "--as", "unused");
         Assert.Equal(1000, (await system.ListKeyspacesAsync())!.Single(static one => one.Name == "unused").MaxValueBytes);
         Assert.Contains("which are not those of the backup: it has 2 shards, not 1", told, StringComparison.Ordinal);
-
-        // These silos do not tell their protocol, like those of release 0.1.0.
-        Assert.Contains("unused: its revisions and fencing tokens will be smaller", told, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -30,12 +30,11 @@ public sealed class ExactBackupTests : IDisposable
     }
 
     [Fact]
-    public async Task Transactions_that_are_turned_on_meanwhile_count_and_need_a_format_that_release_0_2_0_refuses()
+    public async Task Transactions_that_are_turned_on_meanwhile_count()
     {
         await CreateAsync(Bank with { HasTransactions = false });
         await run.DoAsync("create");
         Assert.Empty(system.Cuts);
-        Assert.Contains("\"format\":1,", File.ReadLines(run.Folder.ManifestOf(run.Newest.Id)).First(), StringComparison.Ordinal);
 
         var read = 0;
         system.BeforeKey = _ =>
@@ -47,7 +46,6 @@ public sealed class ExactBackupTests : IDisposable
 
         Assert.Equal(["bank"], system.Cuts);
         Assert.Equal((1, true), (read, run.Newest.Keyspaces.Single().Settings.HasTransactions));
-        Assert.Contains("\"format\":3,", File.ReadLines(run.Folder.ManifestOf(run.Newest.Id)).First(), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -125,7 +125,7 @@ public sealed class NewSystemTests : IDisposable
         async Task<string?> GetAsync(string key) => Assert.IsType<ReadServed>(await client.GetAsync("default", key)).Entry?.ValueText();
     }
 
-    // Programs of release 0.2.0 read all changes of a young keyspace in this way.
+    // Programs can read all changes of a young keyspace in this way.
     private static async Task WatchFromZeroAsync(IMultiDcClient client, Revision first)
     {
         var zero = WatchStart.After(WatchToken.OfAllShards("default", [default, default]));

@@ -76,7 +76,7 @@ public sealed class AccessCommandTests
         Assert.Equal(
             (3, "", $"multidc: rejected: who are you (loginRequired){Environment.NewLine}"), await command.RunAsync("access", "list"));
         operators.Answers[East] = null;
-        Assert.Contains("0.1.0", (await command.RunAsync("access", "list")).Error, StringComparison.Ordinal);
+        Assert.Contains("no datacenter is connected", (await command.RunAsync("access", "list")).Error, StringComparison.Ordinal);
     }
 
     [Fact]

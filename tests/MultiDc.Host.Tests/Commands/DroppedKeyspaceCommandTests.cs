@@ -41,12 +41,12 @@ public sealed class DroppedKeyspaceCommandTests
     }
 
     [Fact]
-    public async Task Silos_that_cannot_keep_the_data_drop_nothing()
+    public async Task Silos_that_are_not_ready_drop_nothing()
     {
         operators.Answers[East] = null;
         var (exitCode, _, error) = await command.RunAsync("keyspace", "drop", "orders", "--yes");
-        Assert.Equal(3, exitCode);
-        Assert.Contains("run release 0.1.0, which cannot keep a dropped keyspace", error);
+        Assert.Equal(5, exitCode);
+        Assert.Contains("no datacenter is connected", error);
         Assert.Empty(command.Client.Dropped);
     }
 

@@ -9,7 +9,7 @@ namespace MultiDc.Host.Tests.Commands;
 /// <summary>Datacenters that answer operators as a test tells them to, and remember what they were asked.</summary>
 internal sealed class FakeOperators : IDatacenterLinks
 {
-    /// <summary>The answer of each datacenter. Null: its silos are of release 0.1.0, so Orleans knows no such grain there.</summary>
+    /// <summary>The answer of each datacenter. Null: Orleans does not know the grain there yet.</summary>
     public Dictionary<DatacenterId, Func<object>?> Answers { get; } = [];
 
     public List<string> Asked { get; } = [];

@@ -85,19 +85,6 @@ public sealed class SiloCommandTests
     }
 
     [Fact]
-    public async Task Silos_of_0_1_0_cannot_forget_and_the_message_says_so()
-    {
-        operators.Answers[Dc2] = null;
-        var (exitCode, _, error) = await command.RunAsync("silo", "forget", "dc2/a", "--lost");
-        Assert.Equal(3, exitCode);
-        Assert.Contains("the silos of datacenter dc2 run release 0.1.0", error);
-        Assert.Empty(operators.Asked);
-
-        // It does not matter that another datacenter is not upgraded yet.
-        Assert.Equal(0, (await command.RunAsync("silo", "forget", "dc1/a", "--lost")).ExitCode);
-    }
-
-    [Fact]
     public async Task A_silo_is_drained_and_the_operator_learns_how_to_follow_it()
     {
         operators.Answers[Dc2] = static () => new OperatorReply(null, true);

@@ -79,18 +79,6 @@ public sealed class TokenCommandTests
         Assert.Empty(operators.Asked);
     }
 
-    [Theory]
-    [InlineData("create", "shop")]
-    [InlineData("list")]
-    [InlineData("revoke", Id)]
-    public async Task Silos_that_know_no_tokens_are_named(params string[] arguments)
-    {
-        operators.Answers[East] = null;
-        var (exitCode, output, error) = await RunAsync(arguments);
-        Assert.Equal((3, ""), (exitCode, output));
-        Assert.Contains("datacenter east run release 0.2.0 or earlier, which does not support tokens", error, StringComparison.Ordinal);
-    }
-
     private Task<(int ExitCode, string Out, string Error)> RunAsync(params string[] words) =>
         command.RunAsync(["access", "token", .. words]);
 }

@@ -86,12 +86,12 @@ public sealed class DoctorCommandTests : IDisposable
     public async Task A_datacenter_that_cannot_answer_hides_no_other_one()
     {
         operators.Usages.Remove(SampleFacts.East);
-        operators.Answers[SampleFacts.North] = null;
+        operators.Answers[SampleFacts.North] = static () => throw new InvalidOperationException("it is broken");
         var (exitCode, output, _) = await command.RunAsync("doctor");
         Assert.Equal(8, exitCode);
         Assert.DoesNotContain("nothing to mend", output);
         Assert.Contains("machines, clocks, releases and certificates of east: ", output);
-        Assert.Contains("balance of north: the silos of datacenter north run release 0.1.0", output);
+        Assert.Contains("balance of north: ", output);
         Assert.DoesNotContain("balance of west", output);
     }
 

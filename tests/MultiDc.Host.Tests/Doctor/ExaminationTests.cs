@@ -50,8 +50,8 @@ public sealed partial class ExaminationTests
         ["name without address"] = (Healthy with { SilentGateways = [new(West, "gone.example:30000", "Name or service not known")] },
             "Warning gateways", "The gateway gone.example:30000 of west cannot be resolved: Name or service not known",
             "MultiDc:Datacenters"),
-        ["silent gateway"] = (Healthy with { SilentGateways = [new(West, "10.3.0.6:30000", null)] },
-            "Warning gateways", "No response from 10.3.0.6:30000 (west). The configuration lists it as a gateway", "Start the silo there"),
+        ["silent gateway"] = (Healthy with { SilentGateways = [new(West, "10.7.0.6:30000", null)] },
+            "Warning gateways", "No response from 10.7.0.6:30000 (west). The configuration lists it as a gateway", "Start the silo there"),
         ["silent system"] = (new() { At = Now, Silence = "No datacenter answered" },
             "Critical connection", "No datacenter answered", "Start the silos"),
         ["wrong settings"] = (Healthy with { WrongSettings = ["Silo:Redis is empty"] },
@@ -124,10 +124,8 @@ public sealed partial class ExaminationTests
             "Critical disks", "The disk of north/silo-1 has reached the store's reserve", "Free some space"),
         ["wrong clock"] = (Healthy.WithSilo("north/silo-1", static one => one with { Clock = Now.AddSeconds(43) }),
             "Warning clocks", "The clock of north/silo-1 is 42 s ahead of that of ", "timedatectl set-ntp true"),
-        ["two releases"] = (Healthy.WithSilo("north/silo-1", static one => one with { Release = "0.3.0" }),
-            "Warning releases", "; 0.3.0 on north/silo-1", "upgrade"),
-        ["old release"] = (Healthy.WithSilo("north/silo-1", static one => new(one.Silo, one.Process, default, 0, null, 0)),
-            "Warning releases", "; an earlier release on north/silo-1", "upgrade"),
+        ["two releases"] = (Healthy.WithSilo("north/silo-1", static one => one with { Release = "0.7.0" }),
+            "Warning releases", "; 0.7.0 on north/silo-1", "upgrade"),
         ["certificate"] = (Healthy.WithSilo("north/silo-1", static one => one with { CertificateEnd = Now.AddDays(20) }),
             "Warning certificates", "The certificate of north/silo-1, or its CA, expires on 2030-05-21", "multidc certs silo north"),
         ["certificate today"] = (Healthy.WithSilo("north/silo-1", static one => one with { CertificateEnd = Now.AddHours(2) }),
@@ -222,9 +220,19 @@ public sealed partial class ExaminationTests
         };
         var (findings, notChecked) = Examination.Of(silent);
         Assert.Empty(findings);
-        Assert.StartsWith(
-            "east/silo-1, east/silo-2, north/silo-1, north/silo-2 and 2 others run an earlier release",
-            Assert.Single(notChecked).Reason);
+        Assert.Empty(notChecked);
+    }
+
+    [Fact]
+    public void A_silo_that_others_refuse_is_named_by_status_and_doctor()
+    {
+        var refusal = SiloProtocol.FindRefusal("Silo east/1", SiloProtocol.Minimum - 1, 0)!;
+        var health = new MultiDc.Grains.SiloHealth([], false, false) { RefusedSilos = [refusal] };
+        var facts = Healthy with { Replicas = [.. Healthy.Replicas.Select(one => one with { Health = health })] };
+
+        Assert.Equal([refusal], MultiDc.CommandLine.Status.StatusVerdict.Of(facts.Ring, facts.Replicas, facts.Earlier).Reasons);
+        var finding = Assert.Single(Examination.Of(facts).Findings, static one => one.Check == Check.Releases);
+        Assert.Equal((Severity.Critical, refusal), (finding.Severity, finding.Text));
     }
 
     [Fact]

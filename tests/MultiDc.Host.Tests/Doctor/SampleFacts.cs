@@ -48,7 +48,7 @@ internal static class SampleFacts
         datacenter,
         new($"{datacenter}/silo-{number}", Guid.Empty, default, 0, null, 0)
         {
-            Machine = $"{datacenter}-{number}", Clock = Now, Release = "0.2.0", CertificateEnd = Now.AddDays(200),
+            Machine = $"{datacenter}-{number}", Clock = Now, Release = "0.6.0", CertificateEnd = Now.AddDays(200),
         },
         Now.AddMilliseconds(-30),
         Now.AddMilliseconds(30));

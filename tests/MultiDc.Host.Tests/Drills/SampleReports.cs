@@ -62,7 +62,6 @@ internal static class SampleReports
                 Write(85, "refused") with { Result = OperationResult.Fail },
                 Read(90, "k", isKept ? "v80" : "v3"),
             ],
-            EarlierOperations = isKept ? 12 : null,
             ReadFrom = 89 * Second,
             Notes =
             [

@@ -112,16 +112,6 @@ public sealed class IndexDoctorTests : IDisposable
     }
 
     [Fact]
-    public void An_index_that_waits_for_an_upgrade_is_reported()
-    {
-        var status = new IndexStatus(Id, 3) { Worker = new(Guid.Empty, "eu/one", null), EarlierSilo = "dc1/old" };
-
-        var findings = Examination.Of(SampleFacts.Healthy with { Indexes = [new("shop", "default", new(status))] }).Findings;
-
-        Assert.Contains("MultiDc silo dc1/old runs a release without indexes", Assert.Single(findings).Text);
-    }
-
-    [Fact]
     public async Task Indexes_that_cannot_be_read_are_listed_as_not_checked()
     {
         await shop.DeclareAsync(Id);

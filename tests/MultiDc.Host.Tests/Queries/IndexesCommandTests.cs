@@ -65,18 +65,6 @@ public sealed class IndexesCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task It_names_the_silo_that_an_index_waits_for()
-    {
-        await shop.DeclareAsync("by.1");
-
-        var listed = await shop.RunAsync("indexes shop --json", new BesideEarlierSilo(store.Client));
-
-        var index = JsonNode.Parse(listed.Out)!;
-        Assert.Equal("waiting", $"{index["state"]}");
-        Assert.StartsWith("MultiDc silo dc1/old runs a release without indexes", $"{index["problem"]}");
-    }
-
-    [Fact]
     public async Task A_handover_between_silos_is_not_reported_as_undeclared()
     {
         await shop.BuildAsync("by.1");
@@ -173,15 +161,4 @@ public sealed class IndexesCommandTests : IDisposable
     private async Task<string> ListAsync() => (await shop.RunAsync("indexes shop --json")).Out;
 
     private ValueTask<List<string>> ListKeysAsync() => shop.Keyspace.ScanAsync("").Select(static one => one.KeyText()).ToListAsync();
-
-    private sealed class BesideEarlierSilo(IMultiDcClient inner) : DelegatingMultiDcClient(inner)
-    {
-        public override async Task<RingSnapshot?> GetRingAsync(CancellationToken cancellationToken = default)
-        {
-            var ring = (await base.GetRingAsync(cancellationToken))!;
-            return new(ring.Version, [new("dc1/old", new("dc1"), 1) { Protocol = 5 }], [.. ring.Keyspaces]);
-        }
-
-        protected override IMultiDcClient Wrap(IMultiDcClient inner) => new BesideEarlierSilo(inner);
-    }
 }

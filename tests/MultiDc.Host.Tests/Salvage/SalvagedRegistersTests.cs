@@ -39,7 +39,7 @@ public sealed class SalvagedRegistersTests
     [Fact]
     [Trait("Check", "true")]
     public void The_settings_of_registers_have_their_golden_form() => Assert.Equal(
-        """{"format":8,"version":1,"members":[],"keyspaces":[{"name":"flags","shardCount":1,"datacenters":["a","b","c"]"""
+        """{"format":10,"version":1,"members":[],"keyspaces":[{"name":"flags","shardCount":1,"datacenters":["a","b","c"]"""
             + ""","acceptorGeneration":1}]}""",
         BackupManifest.ToJson(Ring.Keyspaces[0] with { AcceptorGeneration = 7, NextAcceptors = new(9, [new("a")]) }).GetRawText());
 

@@ -73,17 +73,6 @@ public sealed class ApplicationSetupTests(SetupCluster system) : IClassFixture<S
     }
 
     [Fact]
-    public async Task Follower_commits_are_left_off_beside_a_silo_that_would_refuse_them()
-    {
-        var ring = (await client.GetRingAsync())!;
-        var withOldSilo = new RingSnapshot(ring.Version, [ring.Members[0] with { Protocol = 4 }], []);
-
-        var keyspaces = ApplicationLayout.Of("old", null, null).DescribeKeyspaces(withOldSilo, client);
-
-        Assert.DoesNotContain(keyspaces, static one => one.HasFollowerCommits);
-    }
-
-    [Fact]
     public async Task App_create_does_not_leave_existing_data_behind()
     {
         await PutAsync("default", "mart/reminders/0000ABCD/{cart/ann}/expire");

@@ -94,7 +94,6 @@ public sealed class AccessClusterTests(AccessCluster shared)
     {
         await GrantAsync(new("carl", Keyspace, "eu/", AccessRight.Write));
         await GrantAsync(new("dora", Keyspace, "eu/", AccessRight.Write));
-        await KnowReleasesAsync();
         var carl = ClientOf("carl");
         var put = new PutOperation(Bytes("eu/{batch}"), Bytes("1")) { Lease = NewLease.Of(TimeSpan.FromMinutes(5)) };
 
@@ -111,7 +110,6 @@ public sealed class AccessClusterTests(AccessCluster shared)
         await GrantAsync(new("ann", Keyspace, "eu/", AccessRight.Write));
         await GrantAsync(new("bob", Keyspace, "eu/", AccessRight.Write));
         await GrantAsync(new("restorer", Keyspace, "", AccessRight.Write));
-        await KnowReleasesAsync();
         var (ann, bob) = (ClientOf("ann"), ClientOf("bob"));
         var inSilo = Cluster.Silos[0].Services.GetRequiredService<IMultiDcClient>();
         foreach (var owner in new[] { ann, Cluster.Client, inSilo })
@@ -143,7 +141,6 @@ public sealed class AccessClusterTests(AccessCluster shared)
     public async Task A_user_with_one_prefix_gives_his_keys_a_time_to_live()
     {
         await GrantAsync(new("cache", Keyspace, "eu/", AccessRight.Write));
-        await KnowReleasesAsync();
         var (shop, month) = (ClientOf("cache").Keyspace(Keyspace), TimeSpan.FromDays(30));
         var revision = await shop.PutAsync("eu/{t}a", "1", month);
         Assert.NotNull(await shop.TryPutAsync("eu/{t}a", "2", revision, month));
@@ -181,7 +178,6 @@ public sealed class AccessClusterTests(AccessCluster shared)
     [Fact]
     public async Task The_audit_names_a_refused_attempt_to_become_administrator_and_where_it_came_from()
     {
-        await KnowReleasesAsync();
         Assert.Equal(RejectionReason.AccessDenied, ReasonOf(await ClientOf("climber").PutAsync(Keyspace, "a", "1")));
         var rights = new TicketedAccess(Cluster.Grains.GetGrain<IAccessGrain>("any"), shared.TicketsOf(Cluster.ClientServices, "climber"));
         Assert.IsType<Rejected>((await rights.GrantAsync(new("climber", "*", "", AccessRight.Admin))).Failure);
@@ -330,14 +326,12 @@ public sealed class AccessClusterTests(AccessCluster shared)
         Assert.Null((await AccessCluster.RightsOf(Cluster).GrantAsync(new("mover", Keyspace, "mo", AccessRight.Write))).Failure);
     }
 
-    /// <summary>Clients of release 0.1.0 have no tickets, and would watch again and again for a reason that they do not know.</summary>
     [Fact]
-    public async Task The_watch_of_an_earlier_client_ends_and_others_are_told_to_log_in()
+    public async Task A_watcher_without_a_ticket_is_told_to_log_in()
     {
         var replica = Cluster.Replica(new(new(Keyspace, 0), new("dc1")));
         var watch = new WatchRequest(WatchFilter.Key(Bytes("a")), null, 1024, Patience, TimeSpan.Zero, Patience);
-        Assert.Equal(RejectionReason.InvalidArgument, (await replica.WatchAsync(watch)).Rejection?.Reason);
-        Assert.Equal(RejectionReason.LoginRequired, (await replica.WatchAsync(watch with { Ticket = [] })).Rejection?.Reason);
+        Assert.Equal(RejectionReason.LoginRequired, (await replica.WatchAsync(watch)).Rejection?.Reason);
     }
 
     [Fact]
@@ -374,11 +368,6 @@ public sealed class AccessClusterTests(AccessCluster shared)
     private Task KnowAsync(Predicate<AccessPolicy> what) => Cluster.WaitAsync(
         "all silos know it",
         () => Task.FromResult(Cluster.Silos.Count(silo => what(silo.Services.GetRequiredService<AccessKeeper>().Policy))),
-        known => known == Cluster.Silos.Count, static known => $"{known} know it");
-
-    private Task KnowReleasesAsync() => Cluster.WaitAsync(
-        "all silos know that none is of an earlier release",
-        () => Task.FromResult(Cluster.Silos.Count(static silo => silo.Services.GetRequiredService<AccessFormats>().AreKnownToAllSilos)),
         known => known == Cluster.Silos.Count, static known => $"{known} know it");
 
     private TGrain SiloGrain<TGrain>(string key)

@@ -28,9 +28,9 @@ public sealed class DirectRenewalTests(AccessCluster shared)
             var role = new AccessRole(user, "default", "busy/", AccessRight.Write);
             Assert.Null((await AccessCluster.RightsOf(cluster).GrantAsync(role)).Failure);
             await cluster.WaitAsync(
-                "all silos know the right, and give leases owners",
-                () => Task.FromResult(cluster.Silos.All(silo => silo.Services.GetRequiredService<AccessFormats>().AreKnownToAllSilos
-                    && silo.Services.GetRequiredService<AccessKeeper>().Policy.Record.Roles.Contains(role))),
+                "all silos know the right",
+                () => Task.FromResult(cluster.Silos.All(silo =>
+                    silo.Services.GetRequiredService<AccessKeeper>().Policy.Record.Roles.Contains(role))),
                 static all => all, static _ => "not all do");
         }
 

@@ -13,7 +13,7 @@ public sealed class LeaseOwnersTests
     private static readonly ShardId Shard = new("orders", 0);
     private static readonly LeaseReadRequest Request = new(new(7), TimeSpan.FromSeconds(1));
 
-    private readonly LeaseOwners owners = new(null!, null!);
+    private readonly LeaseOwners owners = new(null!);
     private int reads;
 
     [Fact]
@@ -38,19 +38,6 @@ public sealed class LeaseOwnersTests
         {
             Assert.Same(reply, await FindAsync(Shard, Task.FromResult(reply)));
         }
-    }
-
-    [Theory]
-    [InlineData(false)]
-    [InlineData(false, 3, 2, 3)]
-    [InlineData(false, 0, 3)]
-    [InlineData(true, 3, 3, 4)]
-    public void Owners_are_written_only_if_all_silos_can_read_them(bool areWritten, params int[] protocols)
-    {
-        var policies = new RingView(Options.Create(new MultiDcOptions()));
-        policies.Learn(new(
-            new(1), [.. protocols.Select(static (protocol, i) => new RingMember($"s{i}", new("dc1"), 1) { Protocol = protocol })], []));
-        Assert.Equal(areWritten, new AccessFormats(policies).AreKnownToAllSilos);
     }
 
     private static LeaseReply ReplyOf(string? owner) =>

@@ -48,14 +48,11 @@ public sealed class BalanceViewTests
     }
 
     [Fact]
-    public void Nothing_is_balanced_over_a_shared_database_beside_release_0_1_0_or_before_all_silos_answer()
+    public void Nothing_is_balanced_over_a_shared_database_or_before_all_silos_answer()
     {
         Assert.True(View([], [], ("a", Stores[0]), ("b", Stores[0])) is { IsShared: true, Obstacle: null });
         Assert.False(View([], [], ("a", Stores[0]), ("b", Stores[1])).IsShared);
         Assert.Contains("b does not say", View([], [], ("a", Stores[0]), ("b", null)).Obstacle);
-        var view = View([], [], ("a", Stores[0]));
-        var earlier = RingSnapshot.Empty.WithMembersOf(new("west"), [new("w", new("west"), 1)]);
-        Assert.Contains("silo w of datacenter west runs release 0.1.0", (view with { Ring = earlier }).Obstacle);
     }
 
     private static SiloPlace PlaceOf(string silo, int number) =>

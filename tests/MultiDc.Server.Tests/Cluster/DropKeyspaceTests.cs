@@ -100,7 +100,6 @@ public sealed class DropKeyspaceTests(ClusterLender lender) : IClassFixture<Clus
         lender.Return();
     }
 
-    /// <summary>A silo of release 0.1.0 does not know that the keyspace is kept.</summary>
     [Fact]
     public async Task A_silo_that_has_erased_its_copy_is_refilled_when_it_gets_an_empty_disk()
     {

@@ -58,7 +58,7 @@ public sealed class EmptyManifestTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_link_without_remembered_types_counts_as_not_connected_instead_of_as_an_earlier_release()
+    public async Task A_link_without_remembered_types_counts_as_not_connected()
     {
         var link = new SameClusterLink(new(East), new(Orleans), cluster: null);
         Assert.Throws<ArgumentException>(() => link.TryGetGrain<IFutureGrain>(East, out _));

@@ -59,7 +59,7 @@ public sealed class LateFounderTests
         BootstrapRing(world, random);
         var absent = LateFounderWorld.Founding[random.Next(3)];
         world.Down.Add(absent);
-        Assert.Equal(!world.HasEarlierSilo, admin.Create());
+        Assert.Equal(!world.NeedsIntroductions, admin.Create());
         if (random.Next(2) == 0)
         {
             Settle(world);
@@ -172,7 +172,7 @@ public sealed class LateFounderTests
     private static void RequireRunning(LateFounderWorld world)
     {
         var seats = world.Ring.AllGroups.SelectMany(static group => LateFounderWorld.SeatsOf(group.Changed));
-        foreach (var seat in seats.Where(seat => !world.HasEarlierSilo && !world.Down.Contains(seat.Datacenter)))
+        foreach (var seat in seats.Where(seat => !world.NeedsIntroductions && !world.Down.Contains(seat.Datacenter)))
         {
             Assert.True(world.IsRunning(seat), $"{seat} does not start, although its datacenter is up");
         }

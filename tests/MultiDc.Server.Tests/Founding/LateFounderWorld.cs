@@ -27,10 +27,9 @@ internal sealed class LateFounderWorld
         this.random = random;
         Calls = new(random);
         Witnesses = random.Next(4) == 0 ? [Founding[random.Next(3)]] : [];
-        HasEarlierSilo = random.Next(5) == 0;
+        NeedsIntroductions = random.Next(5) == 0;
         createdWith[ShardId.Ring.Keyspace] = ReplicaPlace.In(Founding, []);
-        var protocol = HasEarlierSilo ? SiloTopology.Protocol - 1 : SiloTopology.Protocol;
-        Write(Ring with { Members = [.. All.Select(one => new RingMember("silo", one, 1) { Protocol = protocol })] });
+        Write(Ring with { Members = NeedsIntroductions ? [] : [.. All.Select(static one => new RingMember("silo", one, 1))] });
         foreach (var datacenter in All)
         {
             // The silos of a datacenter share a store if it is in PostgreSQL.
@@ -48,7 +47,7 @@ internal sealed class LateFounderWorld
 
     public ImmutableArray<DatacenterId> Witnesses { get; }
 
-    public bool HasEarlierSilo { get; }
+    public bool NeedsIntroductions { get; }
 
     public List<FoundingSilo> Silos { get; } = [];
 

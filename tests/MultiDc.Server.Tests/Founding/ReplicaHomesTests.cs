@@ -207,7 +207,7 @@ public sealed class ReplicaHomesTests
     }
 
     [Fact]
-    public async Task The_record_of_a_forgotten_silo_is_one_that_silos_of_0_1_0_read()
+    public async Task The_record_of_a_forgotten_silo_keeps_the_first_format()
     {
         await Register.ForgetAsync(Old);
         var (key, value) = Assert.Single(await ring.ListAsync(""));

@@ -23,7 +23,7 @@ public sealed class GrainCallsTests : IDisposable
     private readonly IHost silo = Host.CreateEmptyApplicationBuilder(null).UseOrleans(
         static silo => silo.UseLocalhostClustering().UseMultiDc()).Build();
 
-    // Without any setting of MultiDc, like a client or silo of an earlier release.
+    // Without any setting of MultiDc.
     private readonly ServiceProvider receiver = new ServiceCollection().AddSerializer().BuildServiceProvider();
 
     private Serializer Sender => silo.Services.GetRequiredService<Serializer>();

@@ -63,13 +63,4 @@ public sealed partial class MessageRoundTripTests : IDisposable
     public void Rows_with_a_shared_value_from_release_0_4_0_are_read(string value, string message) => Assert.Equal(
         [value, value],
         Serializer.Deserialize<CopiedRow[]>(Convert.FromHexString(message))!.Select(row => Convert.ToHexString(row.Value!.Value.Span)));
-
-    [Fact]
-    public void Optional_buffers_are_written_so_that_the_codec_of_release_0_4_0_reads_them()
-    {
-        byte[] shared = [7, 8];
-        ReadOnlyMemory<byte>?[] values = [shared, shared, null, ReadOnlyMemory<byte>.Empty, ReadOnlyMemory<byte>.Empty, shared.AsMemory(1)];
-        var message = Serializer.SerializeToArray(Array.ConvertAll(values, static value => new OptionalBytes(value)));
-        Assert.Equal(RandomMessages.Describe(values), RandomMessages.Describe(Serializer.Deserialize<ReadOnlyMemory<byte>?[]>(message)));
-    }
 }

@@ -48,7 +48,7 @@ public sealed class UseMultiDcTests
         Assert.Equal((clusterId, serviceId ?? "default"), NamesOf(Build(Three, after: Name)));
     }
 
-    // Silos of release 0.1.0 run there under Orleans' default, and silos of this one must find them.
+    // Existing systems run there under Orleans' default, and upgraded silos must find them.
     [Fact]
     public void A_cluster_that_no_other_datacenter_comes_to_by_a_gateway_keeps_the_name_that_it_had()
     {

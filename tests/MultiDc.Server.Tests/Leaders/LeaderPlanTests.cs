@@ -6,7 +6,7 @@ using MultiDc.Server.Serving;
 
 namespace MultiDc.Server.Tests.Leaders;
 
-/// <summary>Rounds of 15 s on a fake clock. Every move succeeds. No distances are reported, as by silos of release 0.4.0.</summary>
+/// <summary>Rounds of 15 s on a fake clock. Every move succeeds. No distances are reported.</summary>
 public sealed class LeaderPlanTests
 {
     private static readonly DatacenterId[] All = [new("a"), new("b"), new("c")];
@@ -91,7 +91,7 @@ public sealed class LeaderPlanTests
     }
 
     [Fact]
-    public void Earlier_clients_are_no_reason_to_come_and_none_to_leave()
+    public void Requests_of_unknown_origin_are_no_reason_to_come_and_none_to_leave()
     {
         Add("abc");
         Assert.Equal(0, Run(10, 100, 0, 0, 100));
@@ -139,7 +139,7 @@ public sealed class LeaderPlanTests
         var ring = RingSnapshot.Empty.WithKeyspace(new("k", 1, [All[0]])).WithChange("k", new() { LeaderPolicy = LeaderPolicy.Spread });
         var stored = RingSnapshotJson.Serialize(ring);
         Assert.Equal(
-            """{"format":1,"version":2,"members":[],"keyspaces":[{"name":"k","shardCount":1,"datacenters":["a"],"""
+            """{"format":10,"version":2,"members":[],"keyspaces":[{"name":"k","shardCount":1,"datacenters":["a"],"""
                 + "\"leaderPolicy\":\"spread\"}]}",
             System.Text.Encoding.UTF8.GetString(stored));
         Assert.Equal(LeaderPolicy.Spread, RingSnapshotJson.Deserialize(stored).Keyspaces[0].LeaderPolicy);
@@ -152,7 +152,7 @@ public sealed class LeaderPlanTests
         places.Index().ToList().ForEach(at => leaders[keyspaces[^1].ShardAt(at.Index)] = new($"{at.Item}"));
     }
 
-    // The requests of each round come from a, b, c and earlier clients. Returns the number of moves.
+    // The requests of each round come from a, b, c and an unknown origin. Returns the number of moves.
     private int Run(int rounds, params int[] requests) => Enumerable.Range(0, rounds).Sum(_ =>
     {
         var counts = requests.Select((count, at) => new OriginCount("k0", RequestOrigin.Of(All.ElementAtOrDefault(at)), count));

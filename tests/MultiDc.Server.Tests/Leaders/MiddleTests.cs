@@ -227,7 +227,7 @@ public sealed class MiddleTests
     }
 
     [Fact]
-    public void Many_earlier_clients_keep_the_leaders_from_gathering() =>
+    public void Many_requests_of_unknown_origin_keep_the_leaders_from_gathering() =>
         Assert.Equal("abc", Settle(new Triangle(65, 75, 135) { Requests = [0, 0, 60, 40] }.With("abc")));
 
     [Theory]

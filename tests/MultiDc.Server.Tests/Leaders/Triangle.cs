@@ -30,7 +30,7 @@ internal sealed class Triangle(double ab, double ac, double bc, int seed = 1)
     /// <summary>The datacenters that report distances.</summary>
     public DatacenterId[] Measuring { get; set; } = All;
 
-    /// <summary>The requests of a, b, c and earlier clients in a round. Null: each datacenter has a caller that never pauses.</summary>
+    /// <summary>The requests of a, b, c and an unknown origin in a round. Null: each datacenter has a caller that never pauses.</summary>
     public int[]? Requests { get; set; }
 
     /// <summary>True if the callers that never pause are answered by their own followers.</summary>

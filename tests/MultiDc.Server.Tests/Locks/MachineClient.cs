@@ -19,7 +19,7 @@ internal enum WriteFate
     /// <summary>It never arrives.</summary>
     RequestLost,
 
-    /// <summary>A leader of release 0.5.0 gets a batch with a <see cref="NewLease"/>.</summary>
+    /// <summary>The leader logs a batch with a <see cref="NewLease"/> without its grant.</summary>
     LeaseNotFound,
 }
 
@@ -154,7 +154,7 @@ internal sealed class MachineClient : FaultyClient, IMultiDcClient, IBindableCli
 
     public int LinearizableReads { get; private set; }
 
-    /// <summary>False as beside a silo of release 0.5.0.</summary>
+    /// <summary>False as for a client that the application implements.</summary>
     public bool GrantsLeasesInBatches { get; set; } = true;
 
     /// <summary>True if the local replica is so far behind that it has no keys.</summary>

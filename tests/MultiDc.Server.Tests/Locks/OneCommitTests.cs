@@ -168,23 +168,12 @@ public sealed class OneCommitTests : IDisposable
     }
 
     [Fact]
-    public async Task Beside_an_earlier_silo_the_lease_is_granted_separately()
+    public async Task Through_a_client_of_the_application_the_lease_is_granted_separately()
     {
         DrivenTime.Begin();
         client.GrantsLeasesInBatches = false;
 
         await locks.AcquireAsync("default", "l", Ttl);
-
-        Assert.Equal(1, Grants);
-        Assert.DoesNotContain(shard.Done, static one => NewLease.FindGrant(one) is not null);
-    }
-
-    [Fact]
-    public async Task The_option_keeps_the_separate_grant()
-    {
-        DrivenTime.Begin();
-
-        await locks.WithoutGuards(new() { GrantsLeaseSeparately = true }).AcquireAsync("l");
 
         Assert.Equal(1, Grants);
         Assert.DoesNotContain(shard.Done, static one => NewLease.FindGrant(one) is not null);

@@ -43,7 +43,7 @@ internal sealed class OpeningsWorld : IDisposable
     /// <summary>The Raft ids of those that came in the place of a founder.</summary>
     public Dictionary<DatacenterId, ulong> Members { get; } = [];
 
-    /// <summary>What the others know of their group. Those who are missing say nothing of it, as silos of release 0.1.0.</summary>
+    /// <summary>What the others know of their group. Those who are missing say nothing of it.</summary>
     public Dictionary<DatacenterId, KnownConfiguration> Knowing { get; } = [];
 
     private RingView Policies { get; } = new(Options.Create(new MultiDcOptions()));

@@ -6,6 +6,8 @@ namespace MultiDc.Server.Tests.Replication;
 
 public sealed class CatchUpThrottleTests : IDisposable
 {
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+
     private readonly FakeTimeProvider time = new();
     private readonly ReplicaMetrics metrics = new(null);
 
@@ -27,7 +29,7 @@ public sealed class CatchUpThrottleTests : IDisposable
             {
                 var (done, begun, _) = writers[i];
                 Assert.InRange(ms - begun, 0, 4_300);
-                writers[i] = throttle.Admit(new((ulong)i), new(done), 1_000, isUrgent: false) is { RetryAfter: { } after }
+                writers[i] = throttle.Admit(new((ulong)i), new(done), 1_000, isUrgent: false, Patience) is { RetryAfter: { } after }
                     ? (done, begun, ms + (int)after.TotalMilliseconds + random.Next(150))
                     : (done + 1, ms, ms);
             }
@@ -41,23 +43,23 @@ public sealed class CatchUpThrottleTests : IDisposable
     {
         var throttle = new CatchUpThrottle(time, metrics);
         throttle.Set(1_000, 10);
-        Assert.Null(throttle.Admit(new(1), new(1), 5_000, isUrgent: false));
+        Assert.Null(throttle.Admit(new(1), new(1), 5_000, isUrgent: false, Patience));
         Assert.NotNull(throttle.Admit(new(2), new(1), 5_000, isUrgent: false, TimeSpan.FromSeconds(3)));
         time.Advance(TimeSpan.FromSeconds(5));
-        Assert.Null(throttle.Admit(new(3), new(1), 5_000, isUrgent: false));
+        Assert.Null(throttle.Admit(new(3), new(1), 5_000, isUrgent: false, Patience));
     }
 
     [Fact]
-    public void The_last_attempt_of_such_a_write_is_not_taken_for_that_of_an_earlier_client()
+    public void The_last_attempt_of_such_a_write_takes_no_place_either()
     {
         var throttle = new CatchUpThrottle(time, metrics);
         throttle.Set(1_000, 10);
-        Assert.Null(throttle.Admit(new(1), new(1), 5_000, isUrgent: false));
+        Assert.Null(throttle.Admit(new(1), new(1), 5_000, isUrgent: false, Patience));
         Assert.NotNull(throttle.Admit(new(2), new(1), 5_000, isUrgent: false, TimeSpan.FromSeconds(3)));
         time.Advance(TimeSpan.FromSeconds(2));
         Assert.NotNull(throttle.Admit(new(2), new(1), 5_000, isUrgent: false, TimeSpan.FromSeconds(1)));
         time.Advance(TimeSpan.FromSeconds(3));
-        Assert.Null(throttle.Admit(new(3), new(1), 5_000, isUrgent: false));
+        Assert.Null(throttle.Admit(new(3), new(1), 5_000, isUrgent: false, Patience));
     }
 
     [Theory]
@@ -67,8 +69,9 @@ public sealed class CatchUpThrottleTests : IDisposable
     {
         var throttle = new CatchUpThrottle(time, metrics);
         throttle.Set(1_000, places);
-        Assert.Equal(1, Enumerable.Range(1, 100).Count(i => throttle.Admit(new((ulong)i), new(1), 1_000, isUrgent: false) is null));
+        Assert.Equal(
+            1, Enumerable.Range(1, 100).Count(i => throttle.Admit(new((ulong)i), new(1), 1_000, isUrgent: false, Patience) is null));
         time.Advance(TimeSpan.FromSeconds(seconds));
-        Assert.Null(throttle.Admit(new(200), new(1), 1_000, isUrgent: false));
+        Assert.Null(throttle.Admit(new(200), new(1), 1_000, isUrgent: false, Patience));
     }
 }

@@ -151,19 +151,6 @@ public sealed class FollowerRequestsTests : IDisposable
         Assert.IsType<ReadRejected>(group.Settled(RequestsAt(activation).ReadAsync(read)));
     }
 
-    [Fact]
-    public void Beside_an_earlier_silo_the_leader_logs_no_grant_with_a_batch()
-    {
-        DrivenTime.Begin();
-        var session = group.OpenSession(group.ElectLeader());
-        using var activation = LeaderChangeTests.Activate(group, group.Leader);
-        var batch = BatchOperation.Of(null, [Fill with { Lease = NewLease.Of(Limit) }]);
-
-        var result = group.Settled(RequestsAt(activation).WriteAsync(new(session, new(1), batch, Limit)));
-
-        Assert.Equal(RejectionReason.LeaseNotFound, Assert.IsType<Rejected>(result).Reason);
-    }
-
     private void RestartWithQuota()
     {
         foreach (var replica in group.Replicas)
@@ -179,8 +166,7 @@ public sealed class FollowerRequestsTests : IDisposable
         var address = activation.Address;
         var view = new RingView(Options.Create(new MultiDcOptions()));
         view.Learn(RingSnapshot.Empty
-            .WithKeyspace(new(address.Shard.Keyspace, 1, [address.Datacenter]) { HasFollowerCommits = true })
-            .WithMembersOf(address.Datacenter, [new("silo", address.Datacenter, 1) { Protocol = 5 }]));
+            .WithKeyspace(new(address.Shard.Keyspace, 1, [address.Datacenter]) { HasFollowerCommits = true }));
         return new(address, activation, view, group[address.Place].Time, metrics, owners: null!);
     }
 }

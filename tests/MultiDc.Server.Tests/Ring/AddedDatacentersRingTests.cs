@@ -1,6 +1,7 @@
 using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Ring;
+using MultiDc.Testing.Tools;
 using Orleans.Serialization;
 
 namespace MultiDc.Server.Tests.Ring;
@@ -77,12 +78,9 @@ public sealed class AddedDatacentersRingTests
     [Trait("Check", "true")]
     public void The_ring_is_in_format_5_while_it_has_added_datacenters()
     {
-        Assert.Equal(Golden, Encoding.UTF8.GetString(RingSnapshotJson.Serialize(Ring)));
+        Assert.Equal(StoredRings.InCurrentFormat(Golden), Encoding.UTF8.GetString(RingSnapshotJson.Serialize(Ring)));
         Assert.Equal(Ring, RingSnapshotJson.Deserialize(Encoding.UTF8.GetBytes(Golden)));
         Assert.NotEqual(Ring, Ring with { AddedDatacenters = [] });
-        Assert.StartsWith(
-            """{"format":1,""",
-            Encoding.UTF8.GetString(RingSnapshotJson.Serialize(Ring.WithoutDatacenter(West).WithoutDatacenter(new("north")))));
     }
 
     [Theory]
@@ -107,7 +105,7 @@ public sealed class AddedDatacentersRingTests
         """{"format":5,"version":2,"members":[],"keyspaces":[],"datacenters":[]}"""u8));
 
     [Fact]
-    public void It_crosses_silos_and_one_from_an_earlier_silo_has_none()
+    public void It_crosses_silos_and_one_without_the_list_has_none()
     {
         using var services = new ServiceCollection().AddSerializer().BuildServiceProvider();
         var serializer = services.GetRequiredService<Serializer<RingSnapshot>>();

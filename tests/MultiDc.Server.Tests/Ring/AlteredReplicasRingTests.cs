@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text;
 using MultiDc.Ring;
+using MultiDc.Testing.Tools;
 
 namespace MultiDc.Server.Tests.Ring;
 
@@ -96,10 +97,8 @@ public sealed class AlteredReplicasRingTests
         const string Golden = """{"format":5,"version":2,"members":[],"keyspaces":"""
             + """[{"name":"k","shardCount":1,"datacenters":["ber","fra"],"replicas":[3,1],"replicasAfter":[3,0],"replicasChange":2}]}""";
         var changing = Alter(One, (Ber, 3), (Fra, 0));
-        Assert.Equal(Golden, Encoding.UTF8.GetString(RingSnapshotJson.Serialize(changing)));
+        Assert.Equal(StoredRings.InCurrentFormat(Golden), Encoding.UTF8.GetString(RingSnapshotJson.Serialize(changing)));
         Assert.Equal(changing, RingSnapshotJson.Deserialize(Encoding.UTF8.GetBytes(Golden)));
-        Assert.StartsWith(
-            """{"format":4,""", Encoding.UTF8.GetString(RingSnapshotJson.Serialize(changing.WithChanged(changing.Keyspaces[0]))));
     }
 
     [Theory]

@@ -56,16 +56,6 @@ public sealed class DatacenterOrdersTests
     }
 
     [Fact]
-    public async Task Silos_of_0_1_0_could_not_read_the_ring_so_they_are_named()
-    {
-        ring = ring.WithMembersOf(new("south"), [new("old", new("south"), 1)]);
-        Assert.Contains(
-            "release 0.1.0, which cannot read a ring with added datacenters: south/old",
-            Refusal(await register.AddAsync(AddedWest, ChangeAsync)).Detail);
-        Assert.Empty(ring.AddedDatacenters);
-    }
-
-    [Fact]
     public async Task A_datacenter_that_is_not_as_it_should_be_is_not_added()
     {
         check.Problem = "no silo answers";

@@ -2,6 +2,7 @@ using System.Text;
 using MultiDc.Ring;
 using MultiDc.Server.Basics;
 using MultiDc.Server.Ring;
+using MultiDc.Testing.Tools;
 
 namespace MultiDc.Server.Tests.Ring;
 
@@ -37,8 +38,9 @@ public sealed class FirstNumbersTests
             + """[{"name":"orders","shardCount":1,"datacenters":["dc1"],"firstIndex":86400000000}]}""";
         const string Dropped = """{"format":7,"version":2,"members":[],"keyspaces":[],"lastDrop":2,"droppedFirstIndex":86400000000}""";
         var ring = RingSnapshot.Empty.WithKeyspace(Orders);
-        Assert.Equal(Created, Encoding.UTF8.GetString(RingSnapshotJson.Serialize(ring)));
-        Assert.Equal(Dropped, Encoding.UTF8.GetString(RingSnapshotJson.Serialize(ring.WithoutKeyspace("orders", null))));
+        Assert.Equal(StoredRings.InCurrentFormat(Created), Encoding.UTF8.GetString(RingSnapshotJson.Serialize(ring)));
+        Assert.Equal(StoredRings.InCurrentFormat(Dropped),
+            Encoding.UTF8.GetString(RingSnapshotJson.Serialize(ring.WithoutKeyspace("orders", null))));
         Assert.Equal(Clock, Read(Created).Keyspaces[0].FirstIndex);
         Assert.Equal(Clock, Read(Dropped).DroppedFirstIndex);
         Assert.Throws<FormatException>(() => Read(Created.Replace("\"format\":7", "\"format\":4", StringComparison.Ordinal)));

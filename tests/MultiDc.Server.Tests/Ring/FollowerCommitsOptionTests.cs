@@ -1,5 +1,6 @@
 using System.Text;
 using MultiDc.Ring;
+using MultiDc.Testing.Tools;
 
 namespace MultiDc.Server.Tests.Ring;
 
@@ -15,7 +16,7 @@ public sealed class FollowerCommitsOptionTests
     {
         const string Golden = """{"format":1,"version":2,"members":[],"keyspaces":["""
             + """{"name":"k","shardCount":1,"datacenters":["east"],"followerCommits":true}]}""";
-        Assert.Equal(Golden, Encoding.UTF8.GetString(RingSnapshotJson.Serialize(On)));
+        Assert.Equal(StoredRings.InCurrentFormat(Golden), Encoding.UTF8.GetString(RingSnapshotJson.Serialize(On)));
         Assert.True(RingSnapshotJson.Deserialize(Encoding.UTF8.GetBytes(Golden)).Keyspaces[0].HasFollowerCommits);
         var offAgain = On.WithChange("k", new() { FollowerCommits = false });
         Assert.DoesNotContain("followerCommits", Encoding.UTF8.GetString(RingSnapshotJson.Serialize(offAgain)));

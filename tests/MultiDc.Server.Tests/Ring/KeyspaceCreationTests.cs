@@ -8,6 +8,7 @@ using MultiDc.Server.Basics;
 using MultiDc.Server.Control;
 using MultiDc.Server.Hosting;
 using MultiDc.Testing.Cluster;
+using MultiDc.Testing.Tools;
 
 namespace MultiDc.Server.Tests.Ring;
 
@@ -21,7 +22,7 @@ public sealed class KeyspaceCreationTests : ISiloTopology, IDisposable
     private readonly KeyspaceOrders orders;
     private RingSnapshot ring = Old.Datacenters.Aggregate(
         RingSnapshot.Empty.WithKeyspace(Old),
-        static (ring, at) => ring.WithMembersOf(at, [new("s", at, 1) { Protocol = SiloTopology.Protocol }]));
+        static (ring, at) => ring.WithMembersOf(at, [new("s", at, 1) { Protocol = SiloProtocol.Current }]));
 
     private string? down;
 
@@ -75,9 +76,9 @@ public sealed class KeyspaceCreationTests : ISiloTopology, IDisposable
     }
 
     [Fact]
-    public async Task While_a_datacenter_is_down_beside_an_earlier_silo_no_keyspace_begins_that_needs_it()
+    public async Task While_a_datacenter_is_down_and_the_ring_lists_no_silos_no_keyspace_begins_that_needs_it()
     {
-        var before = ring = ring.WithMembersOf(new("west"), [new("s", new("west"), 1) { Protocol = 5 }]);
+        var before = ring = ring with { Members = [] };
         down = "north";
         var refusal = Assert.IsType<Rejected>(await orders.CreateAsync(Old with { Name = "new" }, ChangeAsync));
         Assert.Equal(RejectionReason.Unavailable, refusal.Reason);
@@ -95,19 +96,14 @@ public sealed class KeyspaceCreationTests : ISiloTopology, IDisposable
     }
 
     [Fact]
-    public async Task A_purpose_is_recorded_only_while_no_silo_would_erase_it()
+    public async Task A_purpose_is_recorded_and_does_not_change_silently()
     {
         var declared = Old with { Name = "declared", Purpose = KeyspacePurpose.Membership };
         Assert.IsType<Applied>(await orders.CreateAsync(declared, ChangeAsync));
         Assert.IsType<Applied>(await orders.CreateAsync(declared with { Purpose = null }, ChangeAsync));
         var other = await orders.CreateAsync(declared with { Purpose = KeyspacePurpose.Consul }, ChangeAsync);
         Assert.Contains("exists with the purpose 'membership'", Assert.IsType<Rejected>(other).Detail);
-
-        ring = ring.WithMembersOf(new("west"), [new("s", new("west"), 1) { Protocol = 5 }]);
-        Assert.IsType<Applied>(await orders.CreateAsync(declared with { Name = "mixed" }, ChangeAsync));
-        var altered = await orders.AlterAsync("old", new() { Purpose = KeyspacePurpose.Application }, ChangeAsync);
-        Assert.Contains("runs an earlier release", Assert.IsType<Rejected>(altered).Detail);
-        Assert.Equal([KeyspacePurpose.Membership, null, null], ring.Keyspaces.Select(static keyspace => keyspace.Purpose));
+        Assert.Equal([KeyspacePurpose.Membership, null], ring.Keyspaces.Select(static keyspace => keyspace.Purpose));
     }
 
     [Fact]
@@ -117,7 +113,7 @@ public sealed class KeyspaceCreationTests : ISiloTopology, IDisposable
             + "\"purpose\":\"membership\"}]}";
         RingSnapshot stored = new(new(1), [], [new("a", 1, [new("east")]) { Purpose = KeyspacePurpose.Membership }]);
 
-        Assert.Equal(Golden, System.Text.Encoding.UTF8.GetString(RingSnapshotJson.Serialize(stored)));
+        Assert.Equal(StoredRings.InCurrentFormat(Golden), System.Text.Encoding.UTF8.GetString(RingSnapshotJson.Serialize(stored)));
         Assert.Equal(KeyspacePurpose.Membership, RingSnapshotJson.Deserialize(RingSnapshotJson.Serialize(stored)).Keyspaces[0].Purpose);
     }
 
@@ -137,20 +133,9 @@ public sealed class KeyspaceCreationTests : ISiloTopology, IDisposable
     }
 
     [Fact]
-    public async Task Transactions_wait_for_the_last_earlier_silo_and_outlast_a_reset()
+    public async Task Transactions_outlast_a_reset()
     {
-        var (north, turnOn) = (new DatacenterId("north"), new KeyspaceChange { TurnsTransactionsOn = true });
-        var before = ring = ring.WithMembersOf(north, [new("s", north, 1) { Protocol = 2 }]);
-        WriteResult[] refusals =
-        [
-            await orders.AlterAsync("old", turnOn with { MaxValueBytes = 10 }, ChangeAsync),
-            await orders.CreateAsync(turnOn.ApplyTo(Old with { Name = "new" }), ChangeAsync),
-        ];
-        Assert.All(refusals, static result => Assert.Contains(
-            "silo s of datacenter north runs an earlier release, which has no transactions", Assert.IsType<Rejected>(result).Detail));
-        Assert.Same(before, ring);
-
-        ring = ring.WithMembersOf(north, [new("s", north, 1) { Protocol = SiloTopology.Protocol }]);
+        var turnOn = new KeyspaceChange { TurnsTransactionsOn = true };
         Assert.IsType<Applied>(await orders.AlterAsync("old", turnOn, ChangeAsync));
 
         await orders.ResetAsync("old", new(5), ChangeWithoutAnswerAsync);

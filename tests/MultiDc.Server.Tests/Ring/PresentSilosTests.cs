@@ -11,19 +11,11 @@ public sealed class PresentSilosTests
     private static readonly DatacenterId East = new("east");
 
     [Fact]
-    public void A_new_silo_whose_metadata_is_late_is_not_taken_for_one_of_0_1_0()
+    public void A_new_silo_whose_metadata_is_late_is_not_listed_yet()
     {
         var ring = RingSnapshot.Empty.WithMembersOf(East, [new("a", East, 1) { Protocol = 1 }]);
         Assert.Equal(["a 1"], Members(ring, Silo("a", null), Silo("b", null)));
         Assert.Equal(["a 1", "b 1"], Members(ring, Silo("a", 1), Silo("b", 1)));
-    }
-
-    [Fact]
-    public void While_silos_of_0_1_0_run_a_new_one_may_be_one_of_them_and_must_be_listed()
-    {
-        var ring = RingSnapshot.Empty.WithMembersOf(East, [new("a", East, 1)]);
-        Assert.Equal(["a 0", "b 0"], Members(ring, Silo("a", null), Silo("b", null)));
-        Assert.Equal(["a 0", "b 0"], Members(RingSnapshot.Empty, Silo("a", 0), Silo("b", null)));
     }
 
     private static string[] Members(RingSnapshot ring, params SiloPlace[] silos) =>

@@ -1,5 +1,6 @@
 using System.Text;
 using MultiDc.Ring;
+using MultiDc.Testing.Tools;
 
 namespace MultiDc.Server.Tests.Ring;
 
@@ -15,13 +16,13 @@ public sealed class ReplacementRingTests
     {
         const string Golden = """{"format":1,"version":1,"members":[],"keyspaces":[],"replaced":[{"name":"c","successor":"d"}]}""";
 
-        Assert.Equal(Golden, Encoding.UTF8.GetString(RingSnapshotJson.Serialize(Replaced)));
+        Assert.Equal(StoredRings.InCurrentFormat(Golden), Encoding.UTF8.GetString(RingSnapshotJson.Serialize(Replaced)));
         Assert.Equal(Replaced, RingSnapshotJson.Deserialize(Encoding.UTF8.GetBytes(Golden)));
         Assert.Throws<FormatException>(static () => RingSnapshotJson.Deserialize(Encoding.UTF8.GetBytes(Golden.Replace("successor", "x"))));
     }
 
     [Fact]
-    public void A_copy_that_an_earlier_silo_has_passed_on_gives_way_to_the_complete_one()
+    public void A_copy_that_was_stored_without_them_gives_way_to_the_complete_one()
     {
         var passedOn = Replaced with { ReplacedDatacenters = default };
 

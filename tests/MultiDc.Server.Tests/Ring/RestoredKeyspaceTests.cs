@@ -5,6 +5,7 @@ using MultiDc.Ring;
 using MultiDc.Server.Control;
 using MultiDc.Server.Hosting;
 using MultiDc.Server.Ring;
+using MultiDc.Testing.Tools;
 using Orleans.Serialization;
 
 namespace MultiDc.Server.Tests.Ring;
@@ -31,7 +32,6 @@ public sealed class RestoredKeyspaceTests
         Assert.Equal(Before.Keyspaces.AsEnumerable(), restored.Keyspaces.AsEnumerable());
         Assert.Equal((false, false, false), (restored.HasDropped("a"), restored.IsKept("a"), restored.HasErased("a")));
         Assert.Equal(Dropped.Version.Value + 1, restored.Version.Value);
-        Assert.StartsWith("""{"format":4,""", Encoding.UTF8.GetString(RingSnapshotJson.Serialize(restored)));
 
         var erased = Dropped.WithErased(Dropped.FindDropped("a", 3));
         Assert.Equal((true, false, true), (erased.HasDropped("a"), erased.IsKept("a"), erased.HasErased("a")));
@@ -93,33 +93,16 @@ public sealed class RestoredKeyspaceTests
 
     [Fact]
     [Trait("Check", "true")]
-    public void The_ring_is_in_format_6_while_it_has_some()
+    public void Dropped_keyspaces_are_stored_and_sent_and_format_6_is_read()
     {
-        Assert.Equal(Golden, Encoding.UTF8.GetString(RingSnapshotJson.Serialize(Dropped)));
+        Assert.Equal(StoredRings.InCurrentFormat(Golden), Encoding.UTF8.GetString(RingSnapshotJson.Serialize(Dropped)));
         Assert.Equal(Dropped, RingSnapshotJson.Deserialize(Encoding.UTF8.GetBytes(Golden)));
         Assert.NotEqual(Dropped, Dropped with { DroppedKeyspaces = [] });
         using var services = new ServiceCollection().AddSerializer().BuildServiceProvider();
         var serializer = services.GetRequiredService<Serializer<RingSnapshot>>();
         var received = serializer.Deserialize(serializer.SerializeToArray(Dropped));
-        var bytes = WriteAsRelease050(Dropped);
         Assert.Equal((Dropped, true), (received, received!.KnowsDropped));
-
-        // Silos of release 0.1.0 do not send the last four fields: eight bytes before the end.
-        var earlier = serializer.Deserialize([.. bytes[..^9], bytes[^1]])!;
-        Assert.Equal((Dropped.Version, false), (earlier.Version, earlier.KnowsDropped));
-
-        // Later releases lack only the last. But they lose the other shards of a split, so nobody may erase by their copy of such a ring.
-        var split = WriteAsRelease050(Dropped.WithSplitBegun(Dropped.Keyspaces[0], Dropped.Keyspaces[0] with { ShardCount = 2 }));
-        Assert.True(serializer.Deserialize([.. bytes[..^3], bytes[^1]])!.KnowsDropped);
-        Assert.False(serializer.Deserialize([.. split[..^3], split[^1]])!.KnowsDropped);
-        Assert.True(serializer.Deserialize(split)!.KnowsDropped);
-
-        // It lacks the replaced datacenters, which follow the value true of KnowsDropped.
-        byte[] WriteAsRelease050(RingSnapshot ring)
-        {
-            var today = serializer.SerializeToArray(ring);
-            return [.. today[..(today.AsSpan().LastIndexOf<byte>([0x01, 0x03]) + 2)], today[^1]];
-        }
+        Assert.False(serializer.Deserialize(serializer.SerializeToArray(Dropped with { KnowsDropped = false }))!.KnowsDropped);
     }
 
     [Fact]

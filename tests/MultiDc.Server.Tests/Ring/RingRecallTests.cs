@@ -55,7 +55,7 @@ public sealed class RingRecallTests : ISiloTopology, ISiloStores
     long ISiloTopology.View => 0;
 
     IReadOnlyList<SiloPlace> ISiloTopology.SilosOf(DatacenterId datacenter) =>
-        [.. running.Select(static name => new SiloPlace(SiloAddress.Zero, name, East, 1) { Protocol = SiloTopology.Protocol })];
+        [.. running.Select(static name => new SiloPlace(SiloAddress.Zero, name, East, 1) { Protocol = SiloProtocol.Current })];
 
     string ISiloTopology.Describe() => throw new NotSupportedException();
 

@@ -94,7 +94,7 @@ public sealed class RingSnapshotTests
         Assert.Contains("exists with 1 shards in ber, fra, par, witnesses par", Assert.Throws<ArgumentException>(() => ring.WithKeyspace(new("a", 1, [Ber, Fra, par]))).Message);
         Assert.Equal([Ber, Fra], ring.Keyspaces[0].FullDatacenters.AsEnumerable());
 
-        // As a client of an earlier version sends it.
+        // As a sender leaves it that omits the optional fields.
         Assert.Equal(new KeyspaceDescriptor("b", 1, [Ber], []), new KeyspaceDescriptor("b", 1, [Ber], default));
     }
 

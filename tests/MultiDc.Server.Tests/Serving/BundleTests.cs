@@ -200,8 +200,8 @@ public sealed class BundleTests : IDisposable
         using var services = new ServiceCollection().AddSerializer().BuildServiceProvider();
         var serializer = services.GetRequiredService<Serializer>();
 
-        // Since release 0.4.0 each request ends with its priority and origin. A read also says whether it may be stale.
-        // Since release 0.5.0, both say whether a follower may answer. Since release 0.6.0, a read has a minimum revision.
+        // Each request ends with its priority and origin. A read also says whether it may be stale.
+        // Both say whether a follower may answer, and a read has a minimum revision.
         var today = BundleHex.Replace("C101C101C101E0E0C101E0", "C101C101C10101010101C101E0E0C101E0", StringComparison.Ordinal)
             .Replace("0000C101E0E0E0", "0000C1010101010101010101C101E0E0E0", StringComparison.Ordinal);
         Assert.True((today, ReplyHex) == (Hex(bundle), Hex(reply)), $"{Hex(bundle)}\n{Hex(reply)}");

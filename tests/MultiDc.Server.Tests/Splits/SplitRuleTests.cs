@@ -55,10 +55,6 @@ public sealed class SplitRuleTests
 
         Assert.Equal(File.ReadAllLines(file), lines);
 
-        // Release 0.4.0 wrote the same messages without the field SplitOrder.Above.
-        var serializer = services.GetRequiredService<Serializer>();
-        var released = Testing.Tools.Repository.Read("tests", "MultiDc.Server.Tests", "Splits", "split-messages-0.4.0.txt").Trim();
-        Assert.Equal(stored[^1].ToArray(), serializer.SerializeToArray(serializer.Deserialize<object[]>(Convert.FromHexString(released))));
         Assert.All(lines[..2].Select(Encoding.UTF8.GetBytes), static json =>
             Assert.Equal(json, RingSnapshotJson.Serialize(RingSnapshotJson.Deserialize(json)!)));
         Assert.Equal(stored[3].ToArray(), StateRows.Encode(StateRows.DecodeSplit(stored[3])).ToArray());
@@ -121,15 +117,10 @@ public sealed class SplitRuleTests
     }
 
     [Fact]
-    public void A_full_disk_and_an_earlier_silo_are_obstacles()
+    public void A_full_disk_is_an_obstacle()
     {
         var silo = new SiloUsage("east/a", Guid.Empty, default, 0, null, 0) { DiskSpareBytes = 500 };
         Assert.Equal(RejectionReason.StoreFull, SplitAdmission.FindObstacle(Orders, 501, East, [silo])?.Reason);
         Assert.Null(SplitAdmission.FindObstacle(Orders, 1000, East, [silo, silo]));
-        Assert.Contains("east/a", FindWith(protocol: 3)?.Detail, StringComparison.Ordinal);
-        Assert.Null(FindWith(protocol: 4));
-
-        static Rejected? FindWith(int protocol) => SplitAdmission.FindObstacle(
-            new(new(1), [new("east/a", East, 1) { Protocol = protocol }], [Orders]), Orders, Orders with { ShardCount = 8 }, new());
     }
 }

@@ -49,7 +49,7 @@ public sealed class IntentTests
         Assert.Equal("200000000000000000=03", rows[0]);
         Assert.Equal([$"50{Attempt}=010200000000000000{Part}", $"51{Attempt}=010100000003000000"], rows[^2..]);
 
-        // What release 0.2.0 does with every row among the sessions.
+        // What a program without intents does with every row among the sessions.
         Assert.Throws<FormatException>(() => StateRows.DecodeSession(StateRows.TransactionMark.Span));
     }
 

@@ -52,7 +52,7 @@ internal static class OperationDraft
         _ => new KeepAliveOperation(key, [.. leases]),
     });
 
-    // Without the grant, the batch is what a leader logs beside an earlier silo.
+    // Without the grant, the batch is one that stored logs can contain.
     private static readonly Gen<WriteOperation> BatchWithLease = Gen.Select(Batch, Key, Gen.Int[0, 5]).Select(static (plain, key, kind) =>
     {
         var grant = new GrantLeaseOperation(key, TimeSpan.FromSeconds(kind)) { Owner = kind == 1 ? new("shop", IsLimited: true) : null };

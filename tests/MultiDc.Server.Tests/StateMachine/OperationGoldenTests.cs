@@ -98,7 +98,7 @@ public sealed class OperationGoldenTests
         Assert.Equal(trackers, StateRows.DecodeTrackers(Convert.FromHexString(Hex)));
         GoldenTests.Damage(Convert.FromHexString(Hex), static bytes => StateRows.DecodeTrackers(bytes));
 
-        // This is how earlier releases read the row, so they stop.
+        // A program without trackers reads the row like this, so it stops.
         Assert.Throws<FormatException>(static () => StateRows.DecodeSession(Convert.FromHexString(Hex)));
     }
 

@@ -78,7 +78,7 @@ public sealed class TrackerTests
     }
 
     [Fact]
-    public void Removing_the_last_tracker_removes_the_row_that_stops_earlier_releases()
+    public void Removing_the_last_tracker_removes_its_row_among_the_sessions()
     {
         Build();
         Track(TrackerStep.Remove);

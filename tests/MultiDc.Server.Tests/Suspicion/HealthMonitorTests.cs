@@ -53,10 +53,10 @@ public sealed class HealthMonitorTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_hung_disk_needs_no_confirmation(bool othersAreEarlierRelease)
+    public void A_hung_disk_needs_no_confirmation(bool othersReportNothing)
     {
         var silos = new MonitoredSilos();
-        silos["b"].IsEarlierRelease = silos["c"].IsEarlierRelease = othersAreEarlierRelease;
+        silos["b"].ReportsNothing = silos["c"].ReportsNothing = othersReportNothing;
         silos["a"].IsHung = true;
         silos.Run(0.65);
         Assert.Equal(Fitness.Degraded, silos["a"].Monitor.Fitness);
@@ -98,7 +98,7 @@ public sealed class HealthMonitorTests
     public void A_slow_disk_is_not_compared_with_silos_that_report_nothing()
     {
         var silos = new MonitoredSilos();
-        silos["b"].IsEarlierRelease = silos["c"].IsEarlierRelease = true;
+        silos["b"].ReportsNothing = silos["c"].ReportsNothing = true;
         silos["a"].FlushMs = 600;
         silos.Run(10);
         Assert.Empty(silos.Blamed);

@@ -67,7 +67,7 @@ internal sealed class MonitoredSilos
             silo.Pings++;
             if (this[peer.Name] is { IsPaused: false } other && Delay(silo.Name, peer.Name) is { } extraMs)
             {
-                var report = other.IsEarlierRelease ? null : other.Monitor.Report;
+                var report = other.ReportsNothing ? null : other.Monitor.Report;
                 events.Enqueue(() => silo.Monitor.Answered(peer, sentAt, report, Now), nowMs + RoundTripMs + extraMs);
             }
         }
@@ -93,7 +93,7 @@ internal sealed class MonitoredSilos
 
         public bool IsPaused { get; set; }
 
-        public bool IsEarlierRelease { get; set; }
+        public bool ReportsNothing { get; set; }
 
         public int Pings { get; set; }
 

@@ -107,7 +107,7 @@ public sealed class LinkProbeTests(LinkProbeTests.ProbedCluster shared) : IClass
         Assert.Equal(new(LinkFault.Network, $"no answer from {silent.LocalEndpoint} within 10 s"), await testing);
     }
 
-    /// <param name="asksWho">False for the silos of earlier releases, which get only a handshake.</param>
+    /// <param name="asksWho">False for a silo that gets only a handshake.</param>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

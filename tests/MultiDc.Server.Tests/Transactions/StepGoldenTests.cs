@@ -39,8 +39,8 @@ public sealed class StepGoldenTests
             new ScanReply(Array.Empty<KeyValueEntry>(), false, null, new(8)) { UnchangedSince = new(7) },
         ];
 
-        // Since release 0.4.0 a scan ends with its priority, whether it counts and its origin, and its reply with the keys left out.
-        // The message of a split follows in both. Since release 0.6.0, a scan also says whether a follower may serve it.
+        // A scan ends with its priority, whether it counts and its origin, and its reply with the keys left out.
+        // The message of a split follows in both. A scan also says whether a follower may serve it.
         // A look has the revision of the previous one, and its reply has the leader's rest and pause. Index trackers come last,
         // and a batch ends with the indexes that it maintains.
         var today = Hex.Replace("090309E0", "090309010101010101C1010101C1010201E0", StringComparison.Ordinal)

@@ -63,7 +63,7 @@ public sealed class TransactionPlanTests
         static int DeciderOf(BatchOperation batch) => new TransactionPlan(Keyspace, TransactionLimits.Address(Keyspace, batch)).Decider;
     }
 
-    // A coordinator of 0.3.0 checks the guard nowhere else.
+    // The guard is checked with the decision.
     [Theory]
     [InlineData("order")]
     [InlineData("shop/{order}/shipping")]

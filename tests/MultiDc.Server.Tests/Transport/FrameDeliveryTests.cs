@@ -55,9 +55,9 @@ public sealed class FrameDeliveryTests : IFrameCalls, IDisposable
     }
 
     [Fact]
-    public void A_silo_of_an_earlier_release_and_a_replica_without_a_route_get_single_frames()
+    public void Replicas_without_a_route_get_single_frames()
     {
-        silos[1] = Silo(1) with { Protocol = 5 };
+        silos[1] = null;
         silos[2] = null;
         delivery.Deliver(ParcelFor([1, 2, 3, 1, 2, 3]), West, default);
         Assert.Equal([1, 2, 1, 2], singles.Select(static frame => frame.Shard.Number));
@@ -100,7 +100,7 @@ public sealed class FrameDeliveryTests : IFrameCalls, IDisposable
     void IFrameCalls.SendParcel(SiloAddress silo, RaftParcel parcel, SiloCredential credential) => parcels.Add((silo, parcel));
 
     private static SiloPlace Silo(int number) =>
-        new(SiloAddress.New(IPAddress.Loopback, 11_000 + number, 1), $"silo-{number}", West, 1) { Protocol = SiloTopology.Protocol };
+        new(SiloAddress.New(IPAddress.Loopback, 11_000 + number, 1), $"silo-{number}", West, 1) { Protocol = SiloProtocol.Current };
 
     // The epoch tells the frames of one shard apart.
     private static RaftParcel ParcelFor(IEnumerable<int> shards) => new([.. shards.Select(static (shard, i) =>

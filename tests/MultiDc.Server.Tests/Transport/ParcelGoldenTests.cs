@@ -19,7 +19,7 @@ public sealed class ParcelGoldenTests : IDisposable
     // As versions wrote it that noted frames and their bytes in the serializer's table of references.
     private const string ParcelHex = "20E82020000921E820E8400D6F72646572730101E021E84007646331E04121010000000200030000000000000000000107411901070000000108010309041141210400000005000600000000000000000001010101E020E820E8C00F011DE021E8C015E041210100000002000300000000000000000001074119010700000001080103090411412104000000050006000000000000000000019B0109E020E820E8400B63617274730105E021E8C015E04121010000000200030000000000000000000109410141210400000005000600000000000000000001010101E020E820E8C03F0105E021E8C015E04121010000000200030000000000000000000109411901070000000108010309041141210400000005000600000000000000000001010101E0E0E0E0";
 
-    // Since release 0.3.0, a frame says whether its sender answers probes.
+    // A frame also says whether its sender answers probes.
     private const string WithProbesHex =
         "20E82020000921E820E8400D6F72646572730101E021E84007646331E041210100000002000300000000000000000001074119010700000001080103"
         + "090411412104000000050006000000000000000000010101010103E020E820E8C00F011DE021E8C015E0412101000000020003000000000000000000"
@@ -28,7 +28,7 @@ public sealed class ParcelGoldenTests : IDisposable
         + "E041210100000002000300000000000000000001094119010700000001080103090411412104000000050006000000000000000000010101010101E0"
         + "E0E0E0";
 
-    // Since release 0.4.0, it says what members need of the backlog, and which keys are watched.
+    // It also says what members need of the backlog, and which keys are watched.
     private const string WithBacklogHex =
         "20E82020000921E820E8400D6F72646572730101E021E84007646331E041210100000002000300000000000000000001074119010700000001080103"
         + "090411412104000000050006000000000000000000010101010103010B010501070109010DE020E820E8C00F011DE021E8C015E04121010000000200"
@@ -72,13 +72,6 @@ public sealed class ParcelGoldenTests : IDisposable
     }
 
     [Fact]
-    public void A_frame_of_release_0_5_0_is_read_as_that_of_a_healthy_silo()
-    {
-        var frame = Serializer.Deserialize(Convert.FromHexString(WithBacklogHex))!.Frames[0];
-        Assert.Equal((6UL, Fitness.Healthy), (frame.WatchedHashes, frame.Fitness));
-    }
-
-    [Fact]
     public void A_health_report_is_written_as_ever()
     {
         var report = new HealthReport(7, new(new(1), new(2), new(3), new(4)), [new(new("dc2"), new(5))])
@@ -116,31 +109,11 @@ public sealed class ParcelGoldenTests : IDisposable
     }
 
     [Fact]
-    public void A_list_of_replicas_of_release_0_5_0_is_read_without_gateways()
-    {
-        var read = services.GetRequiredService<Serializer<SiloReplicas>>()
-            .Deserialize(Convert.FromHexString("20E8001521200005410D6B762F30406140116B762F3140612339E0E0E0"))!;
-        Assert.Equal("5: kv/0@a kv/1@a#9", $"{read.Version}: {string.Join(' ', read.Addresses)}");
-        Assert.Null(read.Gateways);
-    }
-
-    [Fact]
     public void A_list_of_replicas_is_written_as_ever()
     {
         var list = new SiloReplicas(5, ["kv/0@a", "kv/1@a#9"]) { Gateways = [new(SiloAddress.New(IPAddress.Loopback, 11_111, 7), 30_000)] };
         Assert.Equal(ReplicasHex, Convert.ToHexString(services.GetRequiredService<Serializer<SiloReplicas>>().SerializeToArray(list)));
     }
-
-    [Fact]
-    public void A_reader_without_the_field_of_the_gateways_skips_it()
-    {
-        var read = services.GetRequiredService<Serializer<EarlierReplicas>>().Deserialize(Convert.FromHexString(ReplicasHex))!;
-        Assert.Equal("5: kv/0@a kv/1@a#9", $"{read.Version}: {string.Join(' ', read.Addresses)}");
-    }
-
-    /// <summary><see cref="SiloReplicas"/> as release 0.5.0 declares it.</summary>
-    [GenerateSerializer, Immutable, Alias("MultiDc.Tests.EarlierReplicas")]
-    internal sealed record EarlierReplicas([property: Id(0)] long Version, [property: Id(1)] ImmutableArray<string> Addresses);
 
     private Serializer<RaftParcel> Serializer => services.GetRequiredService<Serializer<RaftParcel>>();
 

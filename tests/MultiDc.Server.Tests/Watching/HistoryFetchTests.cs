@@ -146,15 +146,6 @@ public sealed class HistoryFetchTests
         Assert.Equal(ask, plan.Next(peers, TimeSpan.FromHours(1)));
     }
 
-    [Fact]
-    public void A_datacenter_is_asked_only_if_all_its_silos_are_known_to_have_the_call()
-    {
-        Assert.True(GrainHistoryCalls.AllAdmit([6, 7]));
-        Assert.False(GrainHistoryCalls.AllAdmit([6, null, 5]));
-        Assert.Null(GrainHistoryCalls.AllAdmit([6, null]));
-        Assert.Null(GrainHistoryCalls.AllAdmit([]));
-    }
-
     private static PumpGroup Written(PumpGroup group)
     {
         Put(group, group.OpenSession(group.ElectLeader()), 1, Puts);

@@ -62,7 +62,7 @@ public sealed class HistoryHandoverTests
         var bytes = serializer.SerializeToArray(chunk);
         Assert.Equal(ChunkHex, Convert.ToHexString(bytes));
 
-        // With a higher number the field is unknown, as it is to earlier releases.
+        // With a higher number the field is unknown, and is skipped.
         bytes[12] += 5;
         Assert.Equal(chunk with { Changes = null }, serializer.Deserialize(bytes));
     }

@@ -75,7 +75,7 @@ internal sealed class AvailabilityWorld : PooledWorld, IDisposable
     {
         var ring = new RingSnapshot(
             new(1),
-            [.. Silos.Select(static silo => new RingMember($"{silo}", silo.Datacenter, 1) { Protocol = SiloTopology.Protocol })],
+            [.. Silos.Select(static silo => new RingMember($"{silo}", silo.Datacenter, 1) { Protocol = SiloProtocol.Current })],
             [.. Groups.Select(static group => group.Keyspace).Distinct()]);
         foreach (var silo in Silos)
         {

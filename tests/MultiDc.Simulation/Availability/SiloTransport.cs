@@ -53,7 +53,6 @@ internal sealed class SiloTransport(AvailabilityWorld world, Silo silo) : IRaftT
             var light = silo.Links.To(peer);
             var surroundings = new OutboxSurroundings(default, Outbox, silo.Machine.Scheduler, silo.Machine, world.Metrics, world.Logger)
             {
-                MayCutFrames = static () => true,
             };
             lanes[peer] = lane = new(
                 new ModelLane(world, light), peer.Datacenter.Value, new(Outbox.MaxBytes, 1), surroundings,

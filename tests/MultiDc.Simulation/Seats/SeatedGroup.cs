@@ -191,7 +191,7 @@ internal sealed class SeatedGroup
     // The simulated ring never forgets a home, like one with three replicas.
     private static RingSnapshot WithoutIntroductions(RingSnapshot ring) => ring with
     {
-        Members = [new("silo", DatacenterAt(0), 1) { Protocol = SiloTopology.Protocol }],
+        Members = [new("silo", DatacenterAt(0), 1) { Protocol = SiloProtocol.Current }],
         RingShard = new(ShardId.Ring.Keyspace, 1, [DatacenterAt(0), DatacenterAt(1), DatacenterAt(2)]),
     };
 

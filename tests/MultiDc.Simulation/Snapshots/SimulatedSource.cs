@@ -77,7 +77,7 @@ internal sealed class SimulatedSource(SnapshotWorld world, SimulatedRouter route
     public async Task<ScanReply> LookAsync(
         KeyspaceDescriptor keyspace, int number, ScanRequest step, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        // Some shards answer like silos of release 0.5.0, which know neither prefixes nor rests.
+        // Some shards report neither prefixes nor rests.
         var shard = world.ShardAt(keyspace, number);
         var isOld = world.Plan.Clients % 3 == 0 && shard % 2 == 0;
         var look = await AskLeaderAsync(shard, isOld ? step with { Prefix = default, LookedAt = null } : step, timeout);

@@ -59,7 +59,7 @@ internal sealed class ClientAccess(TransactionWorld world, SimulatedRouter route
     {
         if (operation is BatchOperation batch && batch.Keys.DistinctBy(key => world.Ledger[key].Shard).Count() > 1)
         {
-            // A client of 0.3.0 lets the first key of a guarded batch decide.
+            // Some clients let the first key of a guarded batch decide.
             operation = batch.Guard is not null && world.Random.OneIn(2)
                 ? batch with { SpansShards = true }
                 : TransactionLimits.Address(world.Keyspace, batch);

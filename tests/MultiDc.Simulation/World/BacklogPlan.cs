@@ -4,8 +4,8 @@ namespace MultiDc.Simulation;
 /// <param name="BudgetBytes">The disk space of each process.</param>
 /// <param name="WindowBytes">How much a process may have on its way to one datacenter.</param>
 /// <param name="DamageChance">How often a read finds a damaged entry.</param>
-/// <param name="OldReleaseChance">How often a process keeps no backlog, like those of release 0.3.0.</param>
-internal sealed record BacklogPlan(long BudgetBytes, long WindowBytes, double DamageChance, double OldReleaseChance)
+/// <param name="NoBacklogChance">How often a process keeps no backlog.</param>
+internal sealed record BacklogPlan(long BudgetBytes, long WindowBytes, double DamageChance, double NoBacklogChance)
 {
     /// <summary>True if nothing excuses a snapshot for a member that was only absent.</summary>
     public bool IsAmple => BudgetBytes == long.MaxValue;
@@ -19,5 +19,5 @@ internal sealed record BacklogPlan(long BudgetBytes, long WindowBytes, double Da
             : new(random.PickOf(500, 5_000, 30_000), window, random.PickOf(0, 0.02), random.PickOf(0, 0.2));
     }
 
-    public long DrawBudget(RunRandom random) => random.Chance(OldReleaseChance) ? 0 : BudgetBytes;
+    public long DrawBudget(RunRandom random) => random.Chance(NoBacklogChance) ? 0 : BudgetBytes;
 }

@@ -279,7 +279,7 @@ internal sealed class ReplicaProcess : IOccurrence, ITickSource
 
     private Task<ApplyResult> ProposeAsync(ReplicaPump pump, KeyValueCommand command, DatacenterId? awaitedIn)
     {
-        // In the recorded seeds, retries append, as on silos up to release 0.5.0.
+        // In the recorded seeds, retries append.
         var write = world.Plan.Seed > RunPlan.LastSeedOfTests ? command as WriteCommand : null;
         var result = pump.ProposeAsync(KeyValueCommandCodec.Encode(command), command: write);
         if (awaitedIn is { } datacenter)
@@ -333,7 +333,7 @@ internal sealed class ReplicaProcess : IOccurrence, ITickSource
                 return;
             }
 
-            // Some processes are of an earlier release, which knows no probes.
+            // Some processes answer no probes, like those with a PostgreSQL store.
             var hasProbes = world.Plan.HasProbes && !world.Random.Branch(3_000_000 + randomName).OneIn(8);
             var sender = Seated?.Sender ?? new(Replica.Address, store.Identity.StoreId, opening.Epoch, Guid.NewGuid());
             Pump = new(new()

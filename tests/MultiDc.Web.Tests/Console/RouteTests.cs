@@ -81,9 +81,6 @@ public sealed class RouteTests(ITestOutputHelper output)
         using var services = new ServiceCollection().AddSerializer().BuildServiceProvider();
         var serializer = services.GetRequiredService<Serializer>();
         HistoryNote note = new(NoteKind.Silence, 1, 2, "dc", "a") { Number = 3, Version = 4, Text = "x", Count = 5, FirstCommitMs = 6 };
-        var released = File.ReadAllText(Repository.PathOf("tests", "MultiDc.Web.Tests", "Console", "Golden", "wire-0.3.0.txt")).Trim();
-        Assert.Equal(note, serializer.Deserialize<DatacenterHistory>(Convert.FromHexString(released))!.Silos[0].Notes[0]);
-
         note = note with { ShardHashes = [7], AllShards = 8 };
         DatacenterHistory history = new([new("a", new(new(1, 2, 3, new byte[8]), 4, 5), [note], [new(5, [6], [], 7)])], ["b"]);
         ReplicaReport replica = new("orders", 1, 0, GroupPart.Leader, 2, 3, 4, 3, 0) { Bytes = 5 };

@@ -27,11 +27,6 @@
 {{- end -}}
 
 {{- $silo := dict "Clustering" "Single" "ListenAddress" $values.listenAddress -}}
-{{- $dnsAddress := print $any ":8600" -}}
-{{- if hasPrefix "0.4." (trimPrefix "v" $values.image.tag) -}}
-{{- $silo = dict "Clustering" "Localhost" -}}
-{{- $dnsAddress = "0.0.0.0:8600" -}}
-{{- end -}}
 {{- if .dc.redisSecret -}}
 {{- $_ := set $silo "Clustering" "Redis" -}}
 {{- end -}}
@@ -47,7 +42,7 @@
 {{- end -}}
 {{- end -}}
 {{- if $values.dns.enabled -}}
-{{- $_ := set $settings "Dns" (dict "Address" $dnsAddress "User" $values.dns.user) -}}
+{{- $_ := set $settings "Dns" (dict "Address" (print $any ":8600") "User" $values.dns.user) -}}
 {{- end -}}
 
 {{- mergeOverwrite $settings (include "multidc.userSettings" .root | fromJson) | toPrettyJson -}}

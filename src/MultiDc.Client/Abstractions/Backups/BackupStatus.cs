@@ -13,7 +13,7 @@ internal sealed record BackupStatus(
     [property: Id(3)] ImmutableArray<BackupAge> Keyspaces)
 {
     /// <summary>
-    /// The ids of the silo's encryption keys, beginning with the one that encrypts, or only <c>none</c>. Empty for a silo of 0.4.0.
+    /// The ids of the silo's encryption keys, beginning with the one that encrypts, or only <c>none</c>.
     /// </summary>
     [Id(4)]
     public ImmutableArray<string> KeyIds { get => field.IsDefault ? [] : field; init; } = [];
@@ -54,7 +54,7 @@ internal sealed record BackupAge(
     [Id(5)]
     public TimeSpan VerifiedAge { get; init; }
 
-    /// <summary>A greater <see cref="VerifiedAge"/> shows a fault. Null for a silo of 0.4.0, which does not verify.</summary>
+    /// <summary>A greater <see cref="VerifiedAge"/> shows a fault.</summary>
     [Id(6)]
     public TimeSpan? VerifiedLimit { get; init; }
 }

@@ -30,7 +30,7 @@ public sealed record BatchOperation(
     ReadOnlyMemory<byte> Key, [property: Id(0)] ImmutableArray<Compare> If, [property: Id(1)] ImmutableArray<WriteOperation> Then, [property: Id(2)] ImmutableArray<WriteOperation> Else)
     : WriteOperation(Key)
 {
-    // An array, because silos of earlier releases must be able to skip the field without knowing the name of its type.
+    // The type of this field is part of the wire format.
     [Id(4)]
     private readonly TrackedIndex[]? maintains;
 
@@ -71,7 +71,7 @@ public sealed record BatchOperation(
 
     /// <summary>
     /// The indexes whose entries this batch keeps correct, so that it neither leaves marks nor resets them. Null if none. It requires write
-    /// permission on their prefixes, and all keys must be in one shard. Silos up to release 0.5.0 ignore it.
+    /// permission on their prefixes, and all keys must be in one shard.
     /// </summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public IReadOnlyList<TrackedIndex>? Maintains

@@ -73,7 +73,7 @@ public sealed record Compare(
 
     /// <summary>
     /// Exactly so many keys begin with the prefix. Together with a condition on each known key, it shows that no other was created. It
-    /// needs a keyspace with one shard. Silos up to release 0.3.0 cannot read a log that has it.
+    /// needs a keyspace with one shard.
     /// </summary>
     /// <param name="prefix">The prefix. It is not empty.</param>
     /// <param name="count">At most <see cref="BatchOperation.MaxCompares"/>, with all other counts of the batch.</param>

@@ -15,7 +15,7 @@ internal enum CutStep
     /// <summary>The same, but first the leader ends its pause. It needs that right too.</summary>
     Resume = 3,
 
-    /// <summary>The same, but first the leader prolongs its pause. It needs that right too. Silos up to release 0.3.0 only look.</summary>
+    /// <summary>The same, but first the leader prolongs its pause. It needs that right too.</summary>
     Prolong = 4,
 }
 

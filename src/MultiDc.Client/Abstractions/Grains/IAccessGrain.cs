@@ -4,7 +4,7 @@ using MultiDc.Access;
 namespace MultiDc.Grains;
 
 /// <summary>
-/// Logs users in, and keeps their rights. Any silo answers, whatever the key is. Silos of release 0.1.0 do not have this grain.
+/// Logs users in, and keeps their rights. Any silo answers, whatever the key is.
 /// </summary>
 /// <remarks>
 /// A login has two steps: the client gets a challenge, and signs it with the key of its certificate. In return it gets a ticket. It holds
@@ -95,7 +95,7 @@ internal sealed record CallerReport(
 
     /// <summary>
     /// The prefixes that some user may write in just one spelling. It has only those that the caller's own roles touch, and names no user.
-    /// Null if the silo does not tell, as up to release 0.3.0.
+    /// Null if the silo does not tell.
     /// </summary>
     [Id(6)]
     public IReadOnlyList<AccessRole>? CaseSensitiveRoles { get; init; }

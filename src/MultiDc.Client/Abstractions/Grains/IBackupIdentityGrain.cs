@@ -3,7 +3,7 @@ using Orleans.Metadata;
 
 namespace MultiDc.Grains;
 
-/// <summary>Tells a backup command which backups are the system's own. Silos of release 0.4.0 and earlier do not have this grain.</summary>
+/// <summary>Tells a backup command which backups are the system's own.</summary>
 [Alias("MultiDc.IBackupIdentityGrain"), DefaultGrainType("system"), EditorBrowsable(EditorBrowsableState.Never)]
 internal interface IBackupIdentityGrain : IGrainWithStringKey
 {

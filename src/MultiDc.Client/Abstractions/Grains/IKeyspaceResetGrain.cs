@@ -5,7 +5,7 @@ namespace MultiDc.Grains;
 
 /// <summary>
 /// Prepares a keyspace for a backup whose revisions are greater than its own. The grain of <see cref="IRingGrain"/>
-/// does this, with the same key. Silos of release 0.2.0 and earlier cannot.
+/// does this, with the same key.
 /// </summary>
 [Alias("MultiDc.IKeyspaceResetGrain"), DefaultGrainType("ring")]
 internal interface IKeyspaceResetGrain : IGrainWithStringKey

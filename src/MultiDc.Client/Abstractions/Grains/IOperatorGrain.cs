@@ -3,8 +3,7 @@ using System.Collections.Immutable;
 namespace MultiDc.Grains;
 
 /// <summary>
-/// What operators change about the silos of a datacenter. The grain's key is a datacenter, which forwards requests about others. Silos of
-/// release 0.1.0 do not have this grain.
+/// What operators change about the silos of a datacenter. The grain's key is a datacenter, which forwards requests about others.
 /// </summary>
 [Alias("MultiDc.IOperatorGrain")]
 internal interface IOperatorGrain : IGrainWithStringKey
@@ -226,9 +225,4 @@ internal sealed record ForgetSiloReply(
 {
     /// <summary>The answer of a datacenter that has written nothing.</summary>
     public static ForgetSiloReply Rejected(RejectionReason reason, string detail) => new(new Rejected(reason, detail), false, 0);
-
-    /// <summary>The answer for a datacenter without an <see cref="IOperatorGrain"/>.</summary>
-    public static ForgetSiloReply NotSupported(DatacenterId datacenter) => Rejected(
-        RejectionReason.PreconditionFailed,
-        $"the silos of datacenter {datacenter} run release 0.1.0, which cannot forget a silo or move replicas. Upgrade them first");
 }

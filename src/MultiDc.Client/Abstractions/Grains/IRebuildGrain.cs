@@ -5,8 +5,7 @@ using Orleans.Metadata;
 namespace MultiDc.Grains;
 
 /// <summary>
-/// Gives a keyspace of registers new acceptors. The grain of <see cref="IRingGrain"/> does this, with the same key. Silos of release 0.2.0
-/// and earlier cannot.
+/// Gives a keyspace of registers new acceptors. The grain of <see cref="IRingGrain"/> does this, with the same key.
 /// </summary>
 [Alias("MultiDc.IRebuildGrain"), DefaultGrainType("ring")]
 internal interface IRebuildGrain : IGrainWithStringKey

@@ -2,7 +2,7 @@ namespace MultiDc.Grains;
 
 /// <summary>
 /// Proposes for keyspaces of registers. The key is a datacenter, and any of its silos answers. The ticket is in the request context, as for
-/// <see cref="IAccessGrain"/>. Silos of release 0.2.0 do not have this grain.
+/// <see cref="IAccessGrain"/>.
 /// </summary>
 [Alias("MultiDc.IRegisterGrain")]
 internal interface IRegisterGrain : IGrainWithStringKey

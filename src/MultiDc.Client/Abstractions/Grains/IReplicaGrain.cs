@@ -96,7 +96,7 @@ internal sealed record OpenSessionRequest([property: Id(0)] TimeSpan Timeout) : 
     [Id(2)]
     internal bool HasPriority { get; init; }
 
-    /// <summary>A random value that all attempts of one opening share. Null up to release 0.5.0.</summary>
+    /// <summary>A random value that all attempts of one opening share.</summary>
     [Id(3)]
     internal Guid? OpeningId { get; init; }
 }
@@ -108,8 +108,7 @@ internal sealed record OpenSessionRequest([property: Id(0)] TimeSpan Timeout) : 
 internal sealed record OpenSessionReply([property: Id(0)] SessionId? Session, [property: Id(1)] WriteResult Outcome)
 {
     /// <summary>
-    /// Proves to every replica whose session it is. Writes in the session carry it. Null if they need none, and from silos of release
-    /// 0.1.0.
+    /// Proves to every replica whose session it is. Writes in the session carry it. Null if they need none.
     /// </summary>
     [Id(2)]
     public byte[]? Proof { get; init; }
@@ -125,7 +124,7 @@ internal sealed record WriteRequest(
     [property: Id(0)] SessionId Session, [property: Id(1)] SessionSequence Sequence, [property: Id(2)] WriteOperation Operation, [property: Id(3)] TimeSpan Timeout) : ITicketedRequest
 {
     /// <summary>
-    /// The ticket of the user, from <see cref="IAccessGrain"/>. Null if he has not logged in. Silos of release 0.1.0 ignore it.
+    /// The ticket of the user, from <see cref="IAccessGrain"/>. Null if he has not logged in.
     /// </summary>
     [Id(4)]
     public byte[]? Ticket { get; init; }
@@ -134,11 +133,11 @@ internal sealed record WriteRequest(
     [Id(5)]
     public byte[]? SessionProof { get; init; }
 
-    /// <summary>The caller's span, as a W3C traceparent. Null if it is not recorded. Earlier silos ignore it.</summary>
+    /// <summary>The caller's span, as a W3C traceparent. Null if it is not recorded.</summary>
     [Id(6)]
     public string? TraceParent { get; init; }
 
-    /// <summary>True if it may use the replica's reserve. Silos up to release 0.3.0 ignore this.</summary>
+    /// <summary>True if it may use the replica's reserve.</summary>
     [Id(7)]
     internal bool HasPriority { get; init; }
 
@@ -203,17 +202,17 @@ internal sealed record ReadRequest([property: Id(0)] ReadOnlyMemory<byte> Key, [
 
     /// <summary>
     /// True if the caller checks the read later. The leader may then skip its confirmation, and says so: the result has no
-    /// <see cref="ReadServed.Staleness"/>. Silos up to release 0.3.0 always confirm.
+    /// <see cref="ReadServed.Staleness"/>.
     /// </summary>
     [Id(5)]
     internal bool MayBeStale { get; init; }
 
-    /// <summary>True if a follower may serve the read. Silos up to release 0.4.0 name the leader instead.</summary>
+    /// <summary>True if a follower may serve the read.</summary>
     [Id(6)]
     internal bool AllowsFollower { get; init; }
 
     /// <summary>
-    /// If set, a replica that has applied this revision may answer without a confirmation. Silos up to release 0.5.0 always confirm.
+    /// If set, a replica that has applied this revision may answer without a confirmation.
     /// </summary>
     [Id(7)]
     internal ulong? AtLeast { get; init; }
@@ -280,17 +279,16 @@ internal sealed record ScanRequest : ITicketedRequest
     public TimeSpan Timeout { get; init; }
 
     /// <summary>
-    /// Only smaller keys are returned. Null: no such limit. Silos of release 0.1.0 ignore this, and also return the keys after it.
+    /// Only smaller keys are returned. Null: no such limit.
     /// </summary>
     public ReadOnlyMemory<byte>? Before { get => sentBefore.Bytes; init => sentBefore = new(value); }
 
-    /// <summary>True if the replica may leave out the values. Silos of release 0.1.0 always return them.</summary>
+    /// <summary>True if the replica may leave out the values.</summary>
     [Id(5)]
     public bool KeysOnly { get; init; }
 
     /// <summary>
-    /// True to return the greatest keys first. Silos of release 0.1.0 ignore this and return the smallest ones. Their replies do not have
-    /// <see cref="ScanReply.IsBackwards"/>.
+    /// True to return the greatest keys first.
     /// </summary>
     [Id(6)]
     public bool Backwards { get; init; }
@@ -299,11 +297,11 @@ internal sealed record ScanRequest : ITicketedRequest
     [Id(7)]
     public byte[]? Ticket { get; init; }
 
-    /// <summary>True if any replica may answer from its own state, of any age. Silos up to release 0.2.0 answer only as leaders.</summary>
+    /// <summary>True if any replica may answer from its own state, of any age.</summary>
     [Id(8)]
     internal bool MayBeStale { get; init; }
 
-    /// <summary>Silos up to release 0.2.0 ignore this, and return a page.</summary>
+    /// <summary>The step of a consistent snapshot that this request takes, if any.</summary>
     [Id(9)]
     internal CutStep Cut { get; init; }
 
@@ -311,7 +309,7 @@ internal sealed record ScanRequest : ITicketedRequest
     [Id(10)]
     internal bool HasPriority { get; init; }
 
-    /// <summary>True if the reply may have <see cref="ScanReply.KeysLeftOut"/>. Silos up to release 0.3.0 return all keys.</summary>
+    /// <summary>True if the reply may have <see cref="ScanReply.KeysLeftOut"/>.</summary>
     [Id(11)]
     internal bool CountsOnly { get; init; }
 
@@ -323,13 +321,12 @@ internal sealed record ScanRequest : ITicketedRequest
     [Id(13)]
     internal SplitMessage? Split { get; init; }
 
-    /// <summary>True if a follower may serve the page. Silos up to release 0.5.0 name the leader instead.</summary>
+    /// <summary>True if a follower may serve the page.</summary>
     [Id(14)]
     internal bool AllowsFollower { get; init; }
 
     /// <summary>
-    /// For a <see cref="CutStep"/> with a prefix: the revision of the previous look. Silos up to release 0.5.0 ignore this and the prefix,
-    /// and answer for all keys of the shard.
+    /// For a <see cref="CutStep"/> with a prefix: the revision of the previous look.
     /// </summary>
     [Id(15)]
     internal Revision? LookedAt { get; init; }
@@ -376,15 +373,15 @@ internal sealed record ScanReply(
     [Id(7)]
     internal SplitMessage? Split { get; init; }
 
-    /// <summary>For a <see cref="CutStep"/>: the time until the leader will pause writes again. Null up to release 0.5.0.</summary>
+    /// <summary>For a <see cref="CutStep"/>: the time until the leader will pause writes again.</summary>
     [Id(8)]
     internal TimeSpan? RestsFor { get; init; }
 
-    /// <summary>For a <see cref="CutStep"/>: true if the leader is pausing writes. Always false up to release 0.5.0.</summary>
+    /// <summary>For a <see cref="CutStep"/>: true if the leader is pausing writes.</summary>
     [Id(9)]
     internal bool IsPaused { get; init; }
 
-    /// <summary>The trackers of the indexes that the scan overlaps, at the page's revision. Null from silos up to release 0.5.0.</summary>
+    /// <summary>The trackers of the indexes that the scan overlaps, at the page's revision.</summary>
     [Id(10)]
     internal IndexTracker[]? Trackers { get; init; }
 }
@@ -442,7 +439,7 @@ public sealed record ReplicaStatus(
     /// <summary>The place of the leader, as far as the replica knows.</summary>
     public ReplicaPlace? LeaderPlace => Leader is { } leader ? new(leader, Math.Max(1, LeaderOrdinal)) : null;
 
-    /// <summary>Null if its silo knows of no slow silo and no link at risk, and up to release 0.5.0.</summary>
+    /// <summary>Null if its silo knows of no slow or refused silo, and no link at risk.</summary>
     [Id(15)]
     internal SiloHealth? Health { get; init; }
 

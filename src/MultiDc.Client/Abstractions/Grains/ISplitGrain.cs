@@ -5,7 +5,7 @@ using Orleans.Metadata;
 
 namespace MultiDc.Grains;
 
-/// <summary>Gives keyspaces more shards. The key is a datacenter. Silos up to release 0.3.0 do not have it.</summary>
+/// <summary>Gives keyspaces more shards. The key is a datacenter.</summary>
 [Alias("MultiDc.ISplitGrain"), DefaultGrainType("ring")]
 internal interface ISplitGrain : IGrainWithStringKey
 {
@@ -44,7 +44,7 @@ public sealed record SplitOrder
 
     /// <summary>
     /// The revisions of the new shards begin above this one. Without a number or split points, each shard is replaced by a single new
-    /// one, unless the keyspace already begins above it. Silos of release 0.4.0 reject such an order.
+    /// one, unless the keyspace already begins above it.
     /// </summary>
     [Id(3)]
     public Revision? Above { get; init; }

@@ -4,7 +4,7 @@ using System.ComponentModel;
 namespace MultiDc.Grains;
 
 /// <summary>
-/// Reports which system a gateway belongs to, from the silo that a call reaches first. Silos of release 0.1.0 do not have this grain.
+/// Reports which system a gateway belongs to, from the silo that a call reaches first.
 /// </summary>
 [Alias("MultiDc.ISystemGrain")]
 internal interface ISystemGrain : IGrainWithStringKey
@@ -26,7 +26,7 @@ internal sealed record SystemDescription(
     [property: Id(1)] ImmutableArray<DatacenterId> Datacenters,
     [property: Id(2)] ImmutableArray<DatacenterId> Reached)
 {
-    /// <summary>Why strangers on the network can use the silo. Null if they cannot, or if its version does not tell.</summary>
+    /// <summary>Why strangers on the network can use the silo. Null if they cannot.</summary>
     [Id(3)]
     public string? Open { get; init; }
 
@@ -34,43 +34,47 @@ internal sealed record SystemDescription(
     [Id(4)]
     public ImmutableArray<SiloSecurity> Silos { get; init; } = [];
 
-    /// <summary>The silo's <c>MultiDc:PreferredLeaderDatacenters</c>. Default if its version does not tell.</summary>
+    /// <summary>The silo's <c>MultiDc:PreferredLeaderDatacenters</c>.</summary>
     [Id(11)]
     public ImmutableArray<DatacenterId> PreferredLeaders { get; init; } = [];
 
-    /// <summary>The silo's <c>MultiDc:RefuseForeignRestores</c>. False up to release 0.5.0.</summary>
+    /// <summary>The silo's <c>MultiDc:RefuseForeignRestores</c>.</summary>
     [Id(15)]
     public bool RefusesForeignRestores { get; init; }
 
-    /// <summary>The silo's <see cref="Ring.RingMember.Protocol"/>. Zero: release 0.2.0, which does not tell it.</summary>
+    /// <summary>The silo's <see cref="SiloProtocol.Current"/>.</summary>
     [Id(9)]
     internal int Protocol { get; init; }
+
+    /// <summary>The silo's <see cref="SiloProtocol.Minimum"/>. Zero from release 0.6.0.</summary>
+    [Id(19)]
+    internal int MinProtocol { get; init; }
 
     /// <summary>True if clients may call <see cref="IBundleGrain"/> through any gateway of the silo's cluster.</summary>
     [Id(10)]
     internal bool TakesBundles { get; init; }
 
-    /// <summary>The datacenters whose <c>SiloKey</c> differs from the silo's. Null up to release 0.4.0.</summary>
+    /// <summary>The datacenters whose <c>SiloKey</c> differs from the silo's.</summary>
     [Id(12)]
     internal DatacenterId[]? WithOtherKey { get; init; }
 
-    /// <summary>How little CPU time the silo gets. Null if it gets enough, and up to release 0.4.0.</summary>
+    /// <summary>How little CPU time the silo gets. Null if it gets enough.</summary>
     [Id(13)]
     internal string? Starvation { get; init; }
 
-    /// <summary>The datacenters whose links keep stalling, which makes this one a poor relay. Null up to release 0.5.0.</summary>
+    /// <summary>The datacenters whose links keep stalling, which makes this one a poor relay.</summary>
     [Id(14)]
     internal DatacenterId[]? Unsteady { get; init; }
 
-    /// <summary>The <see cref="Ring.RingSnapshot.Founding"/>. Zero until the silo knows its ring, and up to release 0.5.0.</summary>
+    /// <summary>The <see cref="Ring.RingSnapshot.Founding"/>. Zero until the silo knows its ring.</summary>
     [Id(16)]
     internal ulong Identity { get; init; }
 
-    /// <summary>True if every gateway of the silo's cluster answers link probes. False up to release 0.5.0.</summary>
+    /// <summary>True if every gateway of the silo's cluster answers link probes.</summary>
     [Id(17)]
     internal bool AnswersProbes { get; init; }
 
-    /// <summary>The datacenters of a stretched cluster that have no silo now. Null up to release 0.5.0.</summary>
+    /// <summary>The datacenters of a stretched cluster that have no silo now.</summary>
     [Id(18)]
     internal DatacenterId[]? WithoutSilos { get; init; }
 }

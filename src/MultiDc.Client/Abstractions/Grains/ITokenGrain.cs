@@ -3,8 +3,7 @@ using System.Collections.Immutable;
 namespace MultiDc.Grains;
 
 /// <summary>
-/// Keeps the tokens of users, and says who a visitor of an HTTP API is. Any silo answers, whatever the key is. Silos of release 0.2.0 and
-/// earlier do not have this grain.
+/// Keeps the tokens of users, and says who a visitor of an HTTP API is. Any silo answers, whatever the key is.
 /// </summary>
 /// <remarks>A token proves who a user is, as his certificate does. Silos never see it: they get the SHA-256 of its UTF-8 text.</remarks>
 [Alias("MultiDc.ITokenGrain")]

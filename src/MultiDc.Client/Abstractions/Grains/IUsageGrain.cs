@@ -37,7 +37,7 @@ internal sealed record SiloUsage(
 {
     /// <summary>
     /// An id of the machine. Processes on the same machine have the same id, also in different containers. Null if the silo does not tell
-    /// it, like those of release 0.1.0.
+    /// it.
     /// </summary>
     [Id(6)]
     public string? Machine { get; init; }
@@ -46,7 +46,7 @@ internal sealed record SiloUsage(
     [Id(7)]
     public DateTimeOffset? Clock { get; init; }
 
-    /// <summary>The release of MultiDc, such as <c>0.2.0</c>. Null if the silo does not tell it.</summary>
+    /// <summary>The release of MultiDc, such as <c>0.7.0</c>. Null if the silo does not tell it.</summary>
     [Id(8)]
     public string? Release { get; init; }
 
@@ -65,7 +65,7 @@ internal sealed record SiloUsage(
     [Id(11)]
     public BackupStatus? Backups { get; init; }
 
-    /// <summary>The splits that this silo drives without success. Null if there are none, and from releases up to 0.4.0.</summary>
+    /// <summary>The splits that this silo drives without success. Null if there are none.</summary>
     [Id(12)]
     internal StalledSplit[]? StalledSplits { get; init; }
 }

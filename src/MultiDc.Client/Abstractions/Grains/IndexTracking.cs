@@ -91,8 +91,4 @@ internal enum TrackerStep
 [GenerateSerializer, Immutable, Alias("MultiDc.TrackOperation")]
 internal sealed record TrackOperation(
     ReadOnlyMemory<byte> Key, [property: Id(0)] TrackerStep Step, [property: Id(1)] TrackedIndex Index,
-    [property: Id(2)] Revision Generation = default) : WriteOperation(Key)
-{
-    internal static Rejected RefusalBeside(Ring.RingMember earlier) =>
-        new(RejectionReason.InvalidArgument, $"silo {earlier.Silo} runs a release without indexes. Upgrade it first");
-}
+    [property: Id(2)] Revision Generation = default) : WriteOperation(Key);

@@ -15,7 +15,7 @@ namespace MultiDc.Grains;
 [Immutable]
 internal readonly record struct OptionalBytes(ReadOnlyMemory<byte>? Bytes);
 
-/// <summary>Never writes a reference, which releases up to 0.4.0 cannot read, but reads the references that they write.</summary>
+/// <summary>Never writes a reference, but reads one, because stored grain states can contain them.</summary>
 [RegisterSerializer]
 internal sealed class OptionalBytesCodec : IFieldCodec<OptionalBytes>
 {

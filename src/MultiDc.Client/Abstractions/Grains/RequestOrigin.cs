@@ -6,7 +6,7 @@ namespace MultiDc.Grains;
 /// <summary>Names the caller's datacenter in a request. A number costs each request less than the name.</summary>
 internal static class RequestOrigin
 {
-    /// <summary>The origin of clients up to release 0.3.0.</summary>
+    /// <summary>The origin of a request that names none, or that does not fit into the table of origins.</summary>
     public const uint Unknown = 0;
 
     public static uint Of(DatacenterId datacenter) =>

@@ -23,4 +23,8 @@ internal sealed record SiloHealth(
     /// <summary>The links of this silo that would not survive a restart. Null if there are none.</summary>
     [Id(4)]
     public LinkProblem[]? LinkProblems { get; init; }
+
+    /// <summary>Why this silo refuses other running silos, see <see cref="SiloProtocol"/>. Null if it refuses none.</summary>
+    [Id(5)]
+    public string[]? RefusedSilos { get; init; }
 }

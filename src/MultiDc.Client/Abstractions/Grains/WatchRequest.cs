@@ -32,8 +32,7 @@ internal sealed record WatchRequest(
     public static TimeSpan LongestCall { get; } = TimeSpan.Parse(LongestCallText, System.Globalization.CultureInfo.InvariantCulture);
 
     /// <summary>
-    /// The ticket of the user, from <see cref="IAccessGrain"/>. Empty if he has not logged in. Null: the client is of release 0.1.0, and
-    /// knows no <see cref="RejectionReason.LoginRequired"/>.
+    /// The ticket of the user, from <see cref="IAccessGrain"/>. Empty if he has not logged in.
     /// </summary>
     [Id(6)]
     public byte[]? Ticket { get; init; }

@@ -38,8 +38,7 @@ public sealed record PutOperation(ReadOnlyMemory<byte> Key, [property: Id(0)] Re
 public sealed record DeleteOperation(ReadOnlyMemory<byte> Key) : WriteOperation(Key);
 
 /// <summary>
-/// Deletes all keys with a prefix. Only in a batch, and in a keyspace with one shard. Silos up to release 0.3.0 cannot read a request or a
-/// log that has it.
+/// Deletes all keys with a prefix. Only in a batch, and in a keyspace with one shard.
 /// </summary>
 /// <param name="Key">The prefix. It is not empty.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.DeletePrefixOperation")]

@@ -151,7 +151,7 @@ public sealed partial record KeyspaceDescriptor(
     public bool HasFollowerCommits { get; init; }
 
     /// <summary>
-    /// What the keyspace is for. Null: it is not declared. While a silo of release 0.5.0 or earlier runs, a new keyspace gets none.
+    /// What the keyspace is for. Null: it is not declared.
     /// </summary>
     [Id(30), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public KeyspacePurpose? Purpose { get; init; }

@@ -9,7 +9,7 @@ internal sealed record ReplacedDatacenter([property: Id(0)] DatacenterId Name, [
 // A replaced datacenter stays in the silos' configuration until they have all been restarted, so the ring must remember it.
 public sealed partial record RingSnapshot
 {
-    /// <summary>Sorted by name. A successor is never in this list itself. Silos of release 0.5.0 and earlier drop the list.</summary>
+    /// <summary>Sorted by name. A successor is never in this list itself.</summary>
     [Id(11)]
     internal ImmutableArray<ReplacedDatacenter> ReplacedDatacenters { get => field.IsDefault ? [] : field; init; } = [];
 

@@ -3,18 +3,6 @@ namespace MultiDc.Ring;
 // The steps of a split. Each takes the keyspace as its caller saw it, and changes nothing if the split has moved on since.
 public sealed partial record RingSnapshot
 {
-    /// <summary>
-    /// What earlier silos take for <see cref="KnowsDropped"/>. They lose the other shards of a split. So neither they nor those who get the
-    /// ring from them may erase by it.
-    /// </summary>
-    [Id(7)]
-    internal bool EarlierSilosMayErase
-    {
-        get => KnowsDropped && Keyspaces.All(static one => one.Split is null)
-            && DroppedKeyspaces.All(static one => one.Keyspace.Split is null);
-        set => KnowsDropped |= value;
-    }
-
     /// <summary>The parents of an earlier split are erased. Names with an incarnation need a <see cref="LastDrop"/>.</summary>
     internal RingSnapshot WithSplitBegun(KeyspaceDescriptor seen, KeyspaceDescriptor children) => WithSplit(
         seen, now => now with { Split = KeyspaceSplit.Of(SplitPhase.Copying, Next.Value, children with { Incarnation = Next.Value }) },

@@ -15,7 +15,7 @@ public readonly record struct RingVersion([property: Id(0)] ulong Value);
 [GenerateSerializer, Immutable, Alias("MultiDc.RingMember")]
 public sealed record RingMember([property: Id(0)] string Silo, [property: Id(1)] DatacenterId Datacenter, [property: Id(2)] int Weight)
 {
-    /// <summary>Grows with the abilities of silos. 0: release 0.1.0, or not known yet.</summary>
+    /// <summary>The protocol that the silo reported when it last ran. 0 if release 0.1.0 has stored the ring.</summary>
     [Id(3)]
     public int Protocol { get; init; }
 }
@@ -60,9 +60,10 @@ public sealed partial record RingSnapshot(
     public ImmutableArray<DroppedKeyspace> DroppedKeyspaces { get => field.IsDefault ? [] : field; init; } = [];
 
     /// <summary>
-    /// False if <see cref="DroppedKeyspaces"/> may lack some, because a silo of release 0.1.0 has passed the ring on, or because a silo
-    /// only remembers it. Nobody may erase anything because of such a ring.
+    /// False if <see cref="DroppedKeyspaces"/> may lack some, because a silo only remembers the ring. Nobody may erase anything because of
+    /// such a ring.
     /// </summary>
+    /// <remarks>Field 7 must stay unused while silos of release 0.6.0 send it.</remarks>
     [Id(10)]
     internal bool KnowsDropped { get; set; } = true;
 
@@ -85,7 +86,7 @@ public sealed partial record RingSnapshot(
 
     /// <summary>
     /// Orders rings by their versions, and copies of one version by what they know. A copy that a silo of release 0.2.0 or earlier has
-    /// passed on does not say which keyspaces have transactions. One from release 0.5.0 or earlier has no replaced datacenters.
+    /// stored does not say which keyspaces have transactions. One from release 0.5.0 or earlier has no replaced datacenters.
     /// </summary>
     internal (ulong Version, int WithTransactions, bool KnowsDropped, int Replaced) Rank => (
         Version.Value, Keyspaces.Concat(DroppedKeyspaces.Select(static d => d.Keyspace)).Count(static k => k.HasTransactions),

@@ -11,13 +11,12 @@ namespace MultiDc.Ring;
 /// <c>datacenters</c>. Format 6 adds <c>dropped</c>, because a silo that ignored it would erase these keyspaces. Format 7 adds
 /// <c>firstIndex</c> and <c>droppedFirstIndex</c>, because a silo that ignored them would found replicas with another log. Format 8 adds
 /// <c>acceptorGeneration</c>, which marks a keyspace of registers, and <c>nextAcceptors</c>. Format 9 adds <c>transactions</c>.
-/// A ring is written in the lowest format that can hold it.
-/// Members can have a <c>protocol</c> in any format, keyspaces a <c>leaderPolicy</c>, <c>followerCommits</c> and <c>purpose</c>, and the
-/// ring a <c>founding</c> and <c>replaced</c>. Silos that do not know them leave them out.
+/// Format 10 adds <c>split</c> and <c>ancestors</c>, and is the only one that is written. Members can have a <c>protocol</c> in any format,
+/// keyspaces a <c>leaderPolicy</c>, <c>followerCommits</c> and <c>purpose</c>, and the ring a <c>founding</c> and <c>replaced</c>.
 /// </remarks>
 public static class RingSnapshotJson
 {
-    /// <summary>The highest format that this version reads.</summary>
+    /// <summary>The format that this version writes, and the highest that it reads.</summary>
     public const int Format = 10;
 
     private const string Silo = "silo";
@@ -35,18 +34,7 @@ public static class RingSnapshotJson
     /// <summary>Converts a snapshot to bytes.</summary>
     public static byte[] Serialize(RingSnapshot snapshot) => JsonSerializer.SerializeToUtf8Bytes(
         new Stored(
-            KeptKeyspaces(snapshot).Any(static k => k.Split is not null || !k.Ancestors.IsEmpty) ? Format
-                : KeptKeyspaces(snapshot).Any(static k => k.HasTransactions) ? FormatWithoutSplits
-                : KeptKeyspaces(snapshot).Any(static k => k.HasRegisters) ? FormatWithoutTransactions
-                : snapshot.DroppedFirstIndex > 0 || snapshot.Keyspaces.Any(static k => k.FirstIndex > 0) ? FormatWithoutRegisters
-                : !snapshot.DroppedKeyspaces.IsEmpty ? FormatWithoutFirstIndexes
-                : !snapshot.AddedDatacenters.IsEmpty || snapshot.RingShard is not null
-                    || snapshot.Keyspaces.Any(static k => k.IsChangingReplicas) ? FormatWithoutDroppedKeyspaces
-                : snapshot.LastDrop.Value > 0 || snapshot.Keyspaces.Any(static k => k.MaxShardBytes is not null || !k.HasOneReplicaEach)
-                    ? FormatWithoutChangingReplicas
-                : snapshot.Keyspaces.Any(static k => !(k with { HasFollowerCommits = false }).HasNoPolicy)
-                    ? FormatWithoutDropsQuotasAndReplicas
-                : snapshot.Keyspaces.All(static k => k.Witnesses.IsDefaultOrEmpty) ? FormatWithoutWitnesses : FormatWithoutPolicies,
+            Format,
             snapshot.Version.Value,
             [.. snapshot.Members.Select(static m => new StoredMember(
                 m.Silo, m.Datacenter.Value, m.Weight, m.Protocol == 0 ? null : m.Protocol))],
@@ -118,9 +106,6 @@ public static class RingSnapshotJson
             return false;
         }
     }
-
-    private static IEnumerable<KeyspaceDescriptor> KeptKeyspaces(RingSnapshot snapshot) =>
-        snapshot.Keyspaces.Concat(snapshot.DroppedKeyspaces.Select(static d => d.Keyspace));
 
     private static StoredKeyspace ToStored(KeyspaceDescriptor k) => new StoredKeyspace(
             k.Name, k.ShardCount, [.. k.Datacenters.Select(static d => d.Value)], k.Witnesses.IsDefaultOrEmpty ? null : [.. k.Witnesses.Select(static d => d.Value)],

@@ -14,15 +14,14 @@ public readonly record struct WatchFilter([property: Id(0)] ReadOnlyMemory<byte>
     public bool MayLag { get; init; }
 
     /// <summary>
-    /// True if a watch of all keys also returns each <see cref="TransactionPart"/>, even one without changes. Silos up to release 0.3.0 do
-    /// not serve such a watch.
+    /// True if a watch of all keys also returns each <see cref="TransactionPart"/>, even one without changes.
     /// </summary>
     [Id(3)]
     public bool TellsTransactions { get; init; }
 
     /// <summary>
     /// True if the watch returns only the deletes that clients request, including those of absent keys. Other changes arrive as progress
-    /// marks. Silos up to release 0.4.0 ignore this property, and serve an ordinary watch.
+    /// marks.
     /// </summary>
     [Id(4)]
     public bool OnlyDeletes { get; init; }

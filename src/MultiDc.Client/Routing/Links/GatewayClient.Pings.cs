@@ -6,7 +6,7 @@ namespace MultiDc.Routing.Links;
 /// <summary>Pings the gateway, and replaces a connection that has fallen silent or leads to another system.</summary>
 internal sealed partial class GatewayClient
 {
-    // Returns when a gateway of an earlier release answers on a new connection: it may have been upgraded, and have more grains now.
+    // Returns when a gateway that lacked a grain answers on a new connection: it may have been upgraded, and have more grains now.
     private async Task PingAsync(GrainReferences reached)
     {
         var (ping, startedAfter) = (reached.Get<IPingGrain>(Gateway), Volatile.Read(ref closings));
@@ -126,8 +126,7 @@ internal sealed partial class GatewayClient
         }
         catch (Exception exception) when (exception is not (TimeoutException or OperationCanceledException) && ++untold >= MaxUntold)
         {
-            // During an upgrade, a silo of release 0.1.0 may send the question to a silo that has just stopped. The ping shows whether the
-            // gateway answers.
+            // The gateway may send the question to a silo that has just stopped. The ping shows whether it answers.
             LogNotTold(logger, Gateway, Datacenter, exception.Message);
         }
 

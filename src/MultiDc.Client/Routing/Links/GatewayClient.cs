@@ -132,7 +132,7 @@ internal sealed partial class GatewayClient : IAsyncDisposable
     public BulkCalls? Bulk { get; }
 
     /// <summary>Whether the gateway accepts a <see cref="PacedConnection"/>.</summary>
-    public bool AcceptsPacing => ReleaseGate.BulkLanes.Admits(System?.Protocol) == true;
+    public bool AcceptsPacing => System is not null;
 
     /// <inheritdoc cref="GatewayGreeting.Silo"/>
     public SiloAddress? Silo => greeting?.Silo;

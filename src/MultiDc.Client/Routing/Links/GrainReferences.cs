@@ -22,7 +22,7 @@ internal sealed class GrainReferences(IGrainFactory grains, BulkCalls? bulk = nu
         .Where(static type => type.IsInterface && type.IsAssignableTo(typeof(IGrainWithStringKey)));
 
     /// <summary>Gets a reference. Null while Orleans knows no active silo with MultiDc.</summary>
-    /// <exception cref="ArgumentException">The silos run an earlier release, which lacks this grain.</exception>
+    /// <exception cref="ArgumentException">Orleans knows no silo with this grain yet.</exception>
     public TGrain? Find<TGrain>(string key)
         where TGrain : class, IGrainWithStringKey
     {
@@ -41,7 +41,7 @@ internal sealed class GrainReferences(IGrainFactory grains, BulkCalls? bulk = nu
         where TGrain : class, IGrainWithStringKey =>
         Find<TGrain>(key) ?? throw new OrleansException(LinkTrouble.NoActiveSilo.Text);
 
-    /// <summary>False if the cluster lacked one of MultiDc's grains when Orleans asked it, as silos of an earlier release do.</summary>
+    /// <summary>False if the cluster lacked one of MultiDc's grains when Orleans asked it.</summary>
     public bool KnowsAll() => Interfaces.All(one => Resolve(one) is not null);
 
     /// <summary>Keeps the grain types that Orleans knows now, so that references can still be created when it has forgotten them.</summary>

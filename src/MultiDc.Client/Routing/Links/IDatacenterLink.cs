@@ -35,7 +35,7 @@ public interface IDatacenterLink
     internal bool IsRelayed => false;
 
     /// <summary>
-    /// The system of the datacenter, as its silos report it. Null until they do, in a silo's own cluster, and with silos of release 0.1.0.
+    /// The system of the datacenter, as its silos report it. Null until they do, and in a silo's own cluster.
     /// </summary>
     internal SystemDescription? System => null;
 
@@ -84,7 +84,7 @@ public interface IDatacenterLink
     /// Gets a reference to a grain of that datacenter. False if the connection was never up, or if the datacenter is known to have no
     /// active silo. True does not mean that a call will arrive, so callers set their own time limits.
     /// </summary>
-    /// <exception cref="ArgumentException">The datacenter's silos run an earlier release, which lacks this grain.</exception>
+    /// <exception cref="ArgumentException">Orleans knows no silo with this grain there yet.</exception>
     bool TryGetGrain<TGrain>(string key, [NotNullWhen(true)] out TGrain? grain)
         where TGrain : class, IGrainWithStringKey;
 }

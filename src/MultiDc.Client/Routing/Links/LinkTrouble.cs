@@ -30,6 +30,7 @@ internal readonly record struct LinkTrouble(string Text, bool IsMistake = false)
     /// <summary>True if this process may have been too slow, for its own timeout or for that of the gateway's handshake.</summary>
     public bool MayBeOwnDelay => IsTimeout || IsUnfinishedHandshake || this == Closed || this == ClosedAtOnce;
 
+    /// <summary>True if the gateway answers, but describes a system that this program must not use.</summary>
     public bool IsOtherSystem { get; private init; }
 
     private bool IsUnfinishedHandshake { get; init; }
@@ -45,6 +46,9 @@ internal readonly record struct LinkTrouble(string Text, bool IsMistake = false)
     {
         IsOtherSystem = true,
     };
+
+    /// <summary>The gateway's silo is refused by <see cref="SiloProtocol"/>.</summary>
+    public static LinkTrouble OtherRelease(string refusal) => new(refusal, true) { IsOtherSystem = true };
 
     /// <summary>
     /// The gateway belongs to another datacenter, for example because two datacenters have the same address in the options.

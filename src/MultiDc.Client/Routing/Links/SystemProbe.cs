@@ -9,9 +9,7 @@ internal sealed class SystemProbe(string? clusterId, ChosenSystem? chosen)
 {
     private volatile SystemDescription? told;
 
-    /// <summary>
-    /// The system. Null if the silos have not reported it (those of release 0.1.0 cannot), or if it is not the expected one.
-    /// </summary>
+    /// <summary>The system. Null if the silos have not reported it yet, or if this program must not use them.</summary>
     public SystemDescription? Told => told;
 
     /// <summary>Asks.</summary>
@@ -27,9 +25,9 @@ internal sealed class SystemProbe(string? clusterId, ChosenSystem? chosen)
         }
         catch (ArgumentException)
         {
-            // No silo of the cluster has this grain.
+            // The cluster has MultiDc's ping, but cannot report a protocol.
             told = null;
-            return null;
+            return FindOtherRelease(protocol: 0, minimum: 0);
         }
 
         var description = await grain.DescribeAsync().WaitAsync(patience, time, cancellationToken).ConfigureAwait(false);
@@ -38,13 +36,21 @@ internal sealed class SystemProbe(string? clusterId, ChosenSystem? chosen)
         return trouble;
     }
 
-    private LinkTrouble? FindTrouble(SystemDescription description)
+    internal LinkTrouble? FindTrouble(SystemDescription description)
     {
         if (clusterId is not null && description.ClusterId != clusterId)
         {
             return LinkTrouble.OtherSystem(description.ClusterId, clusterId);
         }
 
+        if (FindOtherRelease(description.Protocol, description.MinProtocol) is { } otherRelease)
+        {
+            return otherRelease;
+        }
+
         return chosen?.Admits(description.Identity) == false ? LinkTrouble.SecondSystem(description.ClusterId) : null;
     }
+
+    private static LinkTrouble? FindOtherRelease(int protocol, int minimum) =>
+        SiloProtocol.FindRefusal("its silo", protocol, minimum) is { } refusal ? LinkTrouble.OtherRelease(refusal) : null;
 }

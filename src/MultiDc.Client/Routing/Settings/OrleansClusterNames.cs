@@ -17,7 +17,7 @@ internal sealed record OrleansClusterNames(string ClusterId, string ServiceId)
 
     /// <summary>
     /// The names from the options. Null if the cluster keeps its name, because no other datacenter connects through a gateway. Such a
-    /// system works under any name. During an upgrade its silos must still find those of an earlier version.
+    /// system works under any name. During an upgrade its silos must still find those of the previous release.
     /// </summary>
     public static OrleansClusterNames? Of(MultiDcTopologyOptions options)
     {

@@ -5,7 +5,7 @@ namespace MultiDc.Routing.Shards;
 
 /// <summary>What a replica says about its leader.</summary>
 /// <param name="Leader">Null if it knows none, or did not answer.</param>
-/// <param name="IsHeard">True if it receives that leader's heartbeats. Silos up to release 0.5.0 do not report this.</param>
+/// <param name="IsHeard">True if it receives that leader's heartbeats.</param>
 internal readonly record struct LeaderNews(ReplicaPlace? Leader, bool IsHeard);
 
 /// <summary>

@@ -25,7 +25,7 @@ internal sealed class LocalFollowers(IDatacenterLinks links, TimeProvider time, 
     private static readonly TimeSpan LeastGain = TimeSpan.FromMilliseconds(3);
     private static readonly TimeSpan TimeAvoided = TimeSpan.FromSeconds(10);
 
-    // A scan can be slow for reasons of its own, and silos up to release 0.5.0 refuse all scans. Neither may turn gets and writes away.
+    // A scan can be slow for reasons of its own, which must not turn gets and writes away.
     private readonly ConcurrentDictionary<(ShardId Shard, bool OnlyForScans), Abstention> avoided = new();
 
     /// <summary>Returns null if the request should only go to the leader.</summary>

@@ -96,7 +96,7 @@ internal static class KeyspaceCommand
 
         if (purpose is not null && created.Purpose is null)
         {
-            yield return $"keyspace '{created.Name}' has no purpose, because it existed before or a silo runs an earlier release. "
+            yield return $"keyspace '{created.Name}' has no purpose, because it existed before. "
                 + $"Declare it with 'multidc keyspace alter {created.Name} --purpose {KeyspacePurposes.NameOf(purpose)}'";
         }
     }
@@ -318,10 +318,6 @@ internal static class KeyspaceCommand
         {
             MayRepeat = incarnation is not null,
             Advice = DropAdvice,
-            DescribeEarlier = static datacenter => new Rejected(
-                RejectionReason.PreconditionFailed,
-                $"the silos of datacenter {datacenter} run release 0.1.0, which cannot keep a dropped keyspace. Upgrade them first, or "
-                + "drop the keyspace permanently, with --now"),
         }.SendAsync(work, cancellationToken);
 
     private static Command DroppedCommand(Surroundings surroundings) =>
@@ -487,8 +483,7 @@ internal static class KeyspaceCommand
         private readonly Option<long?> splitAt = new("--split-at")
         {
             Description = "Automatically double the number of shards when the median shard has exceeded this size, such as 2GB, for ten "
-                + "minutes. 0 turns automatic splitting off, as in a new keyspace. Clients of release 0.3.0 or earlier lose their locks "
-                + "and watches at each split.",
+                + "minutes. 0 turns automatic splitting off, as in a new keyspace.",
             HelpName = "size",
             CustomParser = static result =>
             {

@@ -86,10 +86,5 @@ internal static class RebuildCommand
 
     private static GrainRequest<IRebuildGrain, RebuildReport> Request(
         DatacenterId datacenter, Func<IRebuildGrain, Task<RebuildReport>> ask) =>
-        new(datacenter, ask, static report => report.Failure, static failure => new(failure))
-        {
-            Advice = Advice,
-            DescribeEarlier = static earlier => new Rejected(
-                RejectionReason.PreconditionFailed, $"the silos of datacenter {earlier} run a release that has no registers"),
-        };
+        new(datacenter, ask, static report => report.Failure, static failure => new(failure)) { Advice = Advice };
 }

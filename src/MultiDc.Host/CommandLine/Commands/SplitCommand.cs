@@ -100,10 +100,6 @@ internal static class SplitCommand
               space    {string.Join(", ", space)}, until ten minutes after the switch
               pause    writes wait for a few round trips at the switch
               keys     {apart} may end up in different shards, which share no lease or guard{batches}
-              clients  of releases up to 0.3.0 keep reading and writing, but they lose their locks, their watches and scans
-                       throw, and their tokens are refused. A write in the pause may end as unknown. Restart those of 0.1.0
-                       and 0.2.0 afterwards
-              silos    can no longer be downgraded to release 0.3.0
             """);
         if (!plan.AbsentDatacenters.IsEmpty)
         {

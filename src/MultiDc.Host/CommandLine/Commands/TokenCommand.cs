@@ -106,10 +106,5 @@ internal static class TokenCommand
 
     private static GrainRequest<ITokenGrain, TReply> RequestOf<TReply>(
         ClientWork work, Func<ITokenGrain, Task<TReply>> ask, Func<TReply, WriteResult?> failureOf, Func<WriteResult, TReply> failed)
-        where TReply : class => new(work.Links?.Local ?? default, ask, failureOf, failed)
-        {
-            DescribeEarlier = static datacenter => new Rejected(
-                RejectionReason.PreconditionFailed,
-                $"the silos of datacenter {datacenter} run release 0.2.0 or earlier, which does not support tokens. Upgrade them first"),
-        };
+        where TReply : class => new(work.Links?.Local ?? default, ask, failureOf, failed);
 }

@@ -126,7 +126,7 @@ internal static class ClientConnector
         }
     }
 
-    // A gateway of release 0.2.0 that is called by a wrong name can hang up before it tells its own.
+    // A gateway that is called by a wrong name can hang up before it tells its own.
     private static string AdviceFor(List<(DatacenterOptions Datacenter, IDatacenterLink Link)> reached) =>
         reached.TrueForAll(static one => one.Link.Trouble == LinkTrouble.ClosedAtOnce.Text)
             ? $"Is {string.Join(", ", reached.Select(static one => $"'{one.Datacenter.Name}'"))} the name that the silo there has in MultiDc:Datacenter?"

@@ -9,7 +9,6 @@ namespace MultiDc.CommandLine.Output;
 /// <summary>The ring, its keyspaces and replicas in JSON.</summary>
 internal static class RingJson
 {
-    // Programs of release 0.1.0 know no other lines than those of the ring and of replicas.
     public static void WriteRing(Utf8JsonWriter json, RingSnapshot ring, SystemSecurity security, StatusVerdict? verdict)
     {
         json.WriteString("type", "ring");

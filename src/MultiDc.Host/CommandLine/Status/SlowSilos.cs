@@ -2,7 +2,7 @@ using MultiDc.Grains;
 
 namespace MultiDc.CommandLine.Status;
 
-/// <summary>Finds the degraded, recovering and hung silos in the answers of replicas. Silos up to release 0.5.0 report none.</summary>
+/// <summary>Finds the degraded, recovering and hung silos in the answers of replicas.</summary>
 internal static class SlowSilos
 {
     public const string Probation = "It gets no leaders until it has been quick for 30 seconds, or up to 2 minutes after a relapse";

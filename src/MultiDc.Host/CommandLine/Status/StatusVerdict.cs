@@ -37,6 +37,7 @@ internal sealed record StatusVerdict(IReadOnlyList<string> Reasons, IReadOnlyLis
             Runs(one) && one.Role != "Witness" && one.AppliedIndex < commits.GetValueOrDefault(shard.Key, leader.CommitIndex))));
         string[] wrong =
         [
+            .. FindRefusedSilos(replicas),
             .. SlowSilos.DescribeHung(replicas), .. DescribeMissing(ring, replicas), .. DescribeAcceptors(ring, replicas),
             .. DescribeLeaders(shards), .. LinkProblem.Describe(LinksAtRisk.Find(replicas)),
         ];
@@ -56,6 +57,10 @@ internal sealed record StatusVerdict(IReadOnlyList<string> Reasons, IReadOnlyLis
 
         return new(reasons, [.. FindWeak(ring, shards)]) { IsOnlyBehind = wrong.Length == 0 && late.Length > 0, Slow = slow };
     }
+
+    /// <summary>The running silos that others refuse because of their release, in sentences for operators.</summary>
+    public static IEnumerable<string> FindRefusedSilos(IEnumerable<ReplicaStatus> replicas) =>
+        replicas.SelectMany(static one => one.Health?.RefusedSilos ?? []).Distinct();
 
     public override string ToString() =>
         !IsSafe ? $"not safe: {string.Join("; ", Reasons)}"

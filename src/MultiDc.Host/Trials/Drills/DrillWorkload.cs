@@ -47,8 +47,7 @@ internal sealed class DrillWorkload(
     }
 
     /// <summary>Reads every key, and also others. Repeats each read until it is served.</summary>
-    public Task ReadAllAsync(IEnumerable<string> others, CancellationToken stop) =>
-        recorder.ReadAllAsync(keys.Hot.Concat(keys.Cold).Concat(others), [client], Timeout, stop);
+    public Task ReadAllAsync(CancellationToken stop) => recorder.ReadAllAsync(keys.Hot.Concat(keys.Cold), [client], Timeout, stop);
 
     private Task WorkAsync(int worker, CancellationToken stop)
     {

@@ -124,7 +124,7 @@ internal sealed class FaultDrill() : Drill<FaultOptions>(
         await stage.UntilWholeAsync();
         stage.Tell("all quiet; reading every key once more");
         var readFrom = stage.Now;
-        await loads[0].OrderAsync(new ReadAllOrder([]), stage.Stop);
+        await loads[0].OrderAsync(new ReadAllOrder(), stage.Stop);
         var overruns = await stage.AskAllAsync(loads, static _ => new WriteHistoryOrder());
         if (options.Registers && await loads[0].AskAsync(new DropOrder(keyspace), stage.Stop) is { IsDropped: false } result)
         {

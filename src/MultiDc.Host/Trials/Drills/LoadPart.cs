@@ -11,8 +11,8 @@ internal sealed record LoadSettings(
 /// <summary>Creates the keyspace of registers, and returns the generation of its acceptors.</summary>
 internal sealed record CreateRegistersOrder : Order<ulong>;
 
-/// <summary>Reads the load's own keys and some others.</summary>
-internal sealed record ReadAllOrder(string[] OtherKeys) : Order;
+/// <summary>Reads the load's keys.</summary>
+internal sealed record ReadAllOrder : Order;
 
 /// <summary>Writes the history file, and returns the longest time by which an operation exceeded its timeout.</summary>
 internal sealed record WriteHistoryOrder : Order<TimeSpan>;
@@ -73,8 +73,8 @@ internal sealed class LoadPart : IDrillPart
                 await working.CancelAsync();
                 await work;
                 return Answer.Done;
-            case ReadAllOrder read:
-                await workload.ReadAllAsync(read.OtherKeys, stop);
+            case ReadAllOrder:
+                await workload.ReadAllAsync(stop);
                 return Answer.Done;
             case WriteHistoryOrder write:
                 HistoryFile.Write(historyFile, recorder.Operations);

@@ -26,7 +26,7 @@ internal sealed class PinnedLeaders(DrillStage stage) : IAsyncDisposable
         }
     }
 
-    // It cannot be canceled, or the two changes could overtake each other. Beside silos of release 0.3.0 it is refused, and not needed.
+    // It cannot be canceled, or the two changes could overtake each other.
     private async Task SetPolicyAsync(string policy)
     {
         try

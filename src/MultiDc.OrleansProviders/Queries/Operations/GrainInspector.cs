@@ -3,6 +3,7 @@ using System.Text;
 using MultiDc.Client;
 using MultiDc.OrleansProviders.Queries.Core;
 using MultiDc.OrleansProviders.Shared;
+using MultiDc.Ring;
 
 namespace MultiDc.OrleansProviders.Queries.Operations;
 
@@ -63,9 +64,9 @@ internal sealed class GrainInspector(IInspectedKeyspace source, ApplicationKeys 
     public async Task<List<IndexStatus>> ListIndexesAsync(CancellationToken cancellationToken)
     {
         var shards = await ReadShardsAsync(cancellationToken).ConfigureAwait(false);
-        var indexes = shards.Shards.SelectMany(static shard => shard.Parts).GroupBy(static part => part.Id)
+        var indexes = shards.SelectMany(static shard => shard.Parts).GroupBy(static part => part.Id)
             .OrderBy(static parts => parts.Key, StringComparer.Ordinal)
-            .Select(parts => parts.Aggregate(Combine) with { EarlierSilo = shards.EarlierSilo });
+            .Select(static parts => parts.Aggregate(Combine));
         List<IndexStatus> statuses = [];
         foreach (var index in indexes)
         {
@@ -101,18 +102,18 @@ internal sealed class GrainInspector(IInspectedKeyspace source, ApplicationKeys 
     }
 
     /// <summary>Reads what each shard has of the indexes.</summary>
-    public async Task<IndexedShards> ReadShardsAsync(CancellationToken cancellationToken)
+    public async Task<ShardIndexes[]> ReadShardsAsync(CancellationToken cancellationToken)
     {
-        var shape = await source.DescribeAsync(cancellationToken).ConfigureAwait(false);
+        var keyspace = await source.DescribeAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            return await ReadShardsAsync(shape, cancellationToken).ConfigureAwait(false);
+            return await ReadShardsAsync(keyspace, cancellationToken).ConfigureAwait(false);
         }
         catch (MultiDcRejectedException refusal) when (refusal.Reason == RejectionReason.UnknownKeyspace)
         {
             // A split has replaced the shards.
-            shape = await source.DescribeAsync(cancellationToken).ConfigureAwait(false);
-            return await ReadShardsAsync(shape, cancellationToken).ConfigureAwait(false);
+            keyspace = await source.DescribeAsync(cancellationToken).ConfigureAwait(false);
+            return await ReadShardsAsync(keyspace, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -127,16 +128,15 @@ internal sealed class GrainInspector(IInspectedKeyspace source, ApplicationKeys 
         Audit = one.Audit ?? other.Audit,
     };
 
-    private async Task<IndexedShards> ReadShardsAsync(KeyspaceShape shape, CancellationToken cancellationToken)
+    private async Task<ShardIndexes[]> ReadShardsAsync(KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
     {
-        var keyspace = shape.Keyspace;
         var shards = Enumerable.Range(0, keyspace.ShardCount).Select(number => new ShardIndexes(application, keyspace, number)).ToArray();
         foreach (var some in shards.Chunk(ShardsAtOnce))
         {
             await Task.WhenAll(some.Select(shard => shard.ReadAsync(source, cancellationToken))).ConfigureAwait(false);
         }
 
-        return new(shards, shape.EarlierSilo);
+        return shards;
     }
 
     private async IAsyncEnumerable<StateKey> ListStatesAsync(
@@ -173,8 +173,3 @@ internal sealed class GrainInspector(IInspectedKeyspace source, ApplicationKeys 
         return new[] { application.StatesOf(named), application.ShortenedStatesOf(named) }.OfType<string>().Order(StringComparer.Ordinal);
     }
 }
-
-/// <summary>All shards of a keyspace.</summary>
-/// <param name="Shards">In the order of their numbers.</param>
-/// <param name="EarlierSilo">A MultiDc silo whose release has no indexes. Null if there is none.</param>
-internal sealed record IndexedShards(IReadOnlyList<ShardIndexes> Shards, string? EarlierSilo);

@@ -6,7 +6,7 @@ namespace MultiDc.OrleansProviders.Queries.Operations;
 /// <summary>The reads that <see cref="GrainInspector"/> needs. Commands use their client, and the console reads as its visitor.</summary>
 internal interface IInspectedKeyspace
 {
-    Task<KeyspaceShape> DescribeAsync(CancellationToken cancellationToken);
+    Task<KeyspaceDescriptor> DescribeAsync(CancellationToken cancellationToken);
 
     /// <summary>The keys with a prefix, in order and without their values.</summary>
     /// <param name="prefix">The prefix.</param>
@@ -20,8 +20,3 @@ internal interface IInspectedKeyspace
     /// <summary>Counts the keys with a prefix. It may stop at a limit, which must exceed the marks that a query accepts.</summary>
     Task<long> CountAsync(string prefix, CancellationToken cancellationToken);
 }
-
-/// <summary>What the ring says about a keyspace.</summary>
-/// <param name="Keyspace">Its current shards.</param>
-/// <param name="EarlierSilo">A MultiDc silo whose release has no indexes. Null if there is none.</param>
-internal sealed record KeyspaceShape(KeyspaceDescriptor Keyspace, string? EarlierSilo);

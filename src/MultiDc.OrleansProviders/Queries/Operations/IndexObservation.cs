@@ -10,8 +10,6 @@ internal enum IndexHealth
 
     Undeclared,
 
-    WaitingForUpgrade,
-
     UnreadableState,
 
     /// <summary>Its silo reports a problem, and makes no progress.</summary>
@@ -45,7 +43,6 @@ internal sealed record IndexObservation(IndexStatus Status)
     {
         { KnowsWorker: false } => IndexHealth.Undecided,
         { Status.Worker: null } => IndexHealth.Undeclared,
-        { Status.State: IndexState.Waiting } => IndexHealth.WaitingForUpgrade,
         { Status.HasUnreadableState: true } => IndexHealth.UnreadableState,
         { Status: { State: IndexState.Ready, Problem: null } } => IndexHealth.Healthy,
 

@@ -67,7 +67,7 @@ internal sealed class IndexRemoval(MultiDcKeyspace keyspace, GrainInspector insp
     private async Task<bool> RemoveTrackersAsync(CancellationToken cancellationToken)
     {
         var all = await inspector.ReadShardsAsync(cancellationToken).ConfigureAwait(false);
-        var tracking = all.Shards.Where(shard => shard.Trackers.ContainsKey(keys.Id)).ToArray();
+        var tracking = all.Where(shard => shard.Trackers.ContainsKey(keys.Id)).ToArray();
         foreach (var some in tracking.Chunk(BatchOperation.MaxOperations))
         {
             await Task.WhenAll(some.Select(shard => keyspace.WriteAsync(RemovalFrom(shard), cancellationToken))).ConfigureAwait(false);

@@ -17,9 +17,6 @@ internal enum IndexState
     /// <summary>It is complete, but a marked state cannot be read, which fails its queries.</summary>
     Failing,
 
-    /// <summary>Its build cannot begin until a MultiDc silo is upgraded.</summary>
-    Waiting,
-
     /// <summary>Some shards track it, but it is incomplete and no silo maintains it.</summary>
     Incomplete,
 
@@ -49,14 +46,10 @@ internal sealed record IndexStatus(string Id, int Shards)
 
     public AuditRecord? Audit { get; init; }
 
-    /// <inheritdoc cref="KeyspaceShape.EarlierSilo"/>
-    public string? EarlierSilo { get; init; }
-
     public IndexState State => this switch
     {
         _ when CompleteShards == Shards && HasUnreadableState => IndexState.Failing,
         _ when CompleteShards == Shards => Marks > TrackerRules.MaxMarks ? IndexState.Behind : IndexState.Ready,
-        { Worker: not null, EarlierSilo: not null } => IndexState.Waiting,
         { Worker: not null } => IndexState.Building,
         { TrackedShards: > 0 } => IndexState.Incomplete,
         _ => IndexState.Leftover,
@@ -65,8 +58,7 @@ internal sealed record IndexStatus(string Id, int Shards)
     public string StateName => State.ToString().ToLowerInvariant();
 
     /// <summary>Why the silo that maintains it cannot finish. Null if it reports nothing.</summary>
-    public string? Problem =>
-        State == IndexState.Waiting ? $"MultiDc silo {EarlierSilo} runs a release without indexes. Upgrade it" : Worker?.Problem;
+    public string? Problem => Worker?.Problem;
 
     /// <summary>True if the problem is a state that cannot be deserialized, or that makes the selector throw.</summary>
     public bool HasUnreadableState => Marks > 0 && Worker is { HasUnreadableState: true };

@@ -18,7 +18,7 @@ internal sealed record BalanceSettings(bool IsOn, int MovesAtOnce, ImmutableArra
     public long? BytesPerSecond { get; init; }
 
     /// <summary>
-    /// Nothing moves before an operator says so: silos of release 0.1.0 cannot run beside a replica that has moved.
+    /// Nothing moves before an operator says so.
     /// </summary>
     public static readonly BalanceSettings Default = new(false, 4, []);
 

@@ -46,10 +46,9 @@ internal sealed record BalanceView(
 
     /// <summary>Why nothing can be balanced here. Null if it can.</summary>
     public string? Obstacle =>
-        ReleaseGate.Growth.Ask(Ring).Earlier is { } earlier
-            ? $"silo {earlier.Silo} of datacenter {earlier.Datacenter} runs release 0.1.0, which does not know replicas that have moved"
-        : Running.FirstOrDefault(static one => one.Store is null).Silo is { } silent ? $"{silent.Name} does not say which store it has"
-        : null;
+        Running.FirstOrDefault(static one => one.Store is null).Silo is { } silent
+            ? $"{silent.Name} does not say which store it has"
+            : null;
 
     // A silo that was removed gets nothing, as long as it runs.
     private bool IsLeaving(string? silo) => silo is not null && (Settings.Leaving.Contains(silo)

@@ -31,7 +31,7 @@ internal sealed class ProbeTargets(
         foreach (var gateway in remote.Clients)
         {
             var connection = gateway.Lost;
-            if (gateway is not { Silo: { } silo, Grains: { } grains } || ReleaseGate.QuietPorts.Admits(gateway.System?.Protocol) != true)
+            if (gateway is not { Silo: { } silo, Grains: { } grains, System: not null })
             {
                 continue;
             }
@@ -40,7 +40,7 @@ internal sealed class ProbeTargets(
 
             async Task<ProbeFailure?> TestAsync(CancellationToken stopping)
             {
-                // The silos behind a load balancer may have been upgraded or downgraded since the connection was opened.
+                // This also shows that the open connection still works. A silo of release 0.6.0 may ask for a plain handshake.
                 var system = await grains.Get<ISystemGrain>(gateway.Gateway).DescribeAsync()
                     .WaitAsync(ProbeDialer.Patience, time, stopping);
                 return await dialer.TestGatewayAsync(remote.Options, gateway.Gateway, system.AnswersProbes ? silo : null, stopping);
@@ -56,7 +56,7 @@ internal sealed class ProbeTargets(
 
     // Without MultiDc's TLS, the application may protect the silo port in a way of its own, and would log every probe.
     private IEnumerable<ProbeTarget> FindMembers(DatacenterId datacenter) => topology.SilosOf(datacenter)
-        .Where(silo => dialer.Encrypts && !silo.Address.Equals(self.SiloAddress) && ReleaseGate.QuietPorts.Admits(silo.Protocol) == true)
+        .Where(silo => dialer.Encrypts && !silo.Address.Equals(self.SiloAddress) && silo.Protocol is not null)
         .Select(silo => new ProbeTarget(
             silo.Address, $"silo {silo.Name} at {silo.Address.Endpoint}", stopping => dialer.TestMemberAsync(silo.Address, stopping),
             async () => await silos.GetStoresAsync([silo]) is [not null]));

@@ -20,13 +20,7 @@ internal static class FoundingRule
             return $"the ring has fewer than {FewestRingReplicas} replicas";
         }
 
-        var gate = ReleaseGate.LateFounders.Ask(ring);
-        if (gate.Earlier is { } earlier)
-        {
-            return $"{EarlierSilos.Describe(earlier, ring)} runs an earlier release";
-        }
-
-        return gate.IsYes ? null : "the ring lists no silos yet";
+        return ring.Members.IsEmpty ? "the ring lists no silos yet" : null;
     }
 
     private static int CountRingReplicas(RingSnapshot ring, IDatacenterLinks links)

@@ -35,6 +35,9 @@ internal sealed partial class RejoinHandshake(
     /// <summary>Finds out whether this store was replaced. Called when another replica does not know this one as a member.</summary>
     public Func<Task<NotHere?>> FindSuccessor { get; init; } = static () => Task.FromResult<NotHere?>(null);
 
+    /// <inheritdoc cref="RefusedSilos.MayPresentToAsync"/>
+    public Func<ReplicaAddress, ValueTask<bool>> MayPresentTo { get; init; } = static _ => new(true);
+
     /// <summary>Completes when the opening may take part.</summary>
     public Task Accepted => accepted.Task;
 
@@ -191,6 +194,11 @@ internal sealed partial class RejoinHandshake(
 
         try
         {
+            if (!await MayPresentTo(peerAddress))
+            {
+                return null;
+            }
+
             var reply = await peer.PresentAsync(replica.Datacenter, presentation, credential).WaitAsync(CallTimeout, time, stopping.Token);
             var peerMember = GroupMember.Of(replica.Shard, other.Datacenter, reply.Member, reply.StoreId);
             var home = await records.GetHomeAsync(peerMember) ?? await records.RememberHomeAsync(peerMember, reply.StoreId);

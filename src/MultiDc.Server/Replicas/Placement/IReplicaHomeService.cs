@@ -4,7 +4,7 @@ using MultiDc.Server.Replicas.Founding;
 using MultiDc.Server.Ring;
 using Orleans.Services;
 
-// Not the folder's namespace: Orleans finds a grain service by a hash of its interface's full name, also in silos of earlier releases.
+// Not the folder's namespace: Orleans finds a grain service by a hash of its interface's full name, also in silos of the previous release.
 namespace MultiDc.Server.Placement;
 
 /// <summary>Reports to the other silos of the cluster which replicas this silo's store holds.</summary>

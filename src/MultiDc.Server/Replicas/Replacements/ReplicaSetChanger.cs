@@ -41,13 +41,6 @@ internal sealed partial class ReplicaSetChanger(
                 $"there is no datacenter '{unknown}'; there are {string.Join(", ", links.Datacenters.Order())}");
         }
 
-        if (ReleaseGate.Growth.Ask(ring).Earlier is { } earlier)
-        {
-            return Refuse(
-                $"silo {earlier.Silo} of datacenter {earlier.Datacenter} runs release 0.1.0, which cannot change replicas. Upgrade it "
-                + "first");
-        }
-
         var next = ring.WithReplicas(name, replicas);
         if (ReferenceEquals(next, ring))
         {

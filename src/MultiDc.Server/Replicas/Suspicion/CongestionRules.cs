@@ -5,7 +5,7 @@ namespace MultiDc.Server.Replicas.Suspicion;
 /// <summary>What a silo sees of another silo at this moment.</summary>
 /// <param name="Datacenter">The other silo's datacenter.</param>
 /// <param name="Lateness">How much later than usual it answers.</param>
-/// <param name="Report">Its latest report. Null if that is old, and from silos up to release 0.5.0.</param>
+/// <param name="Report">Its latest report. Null if that is old.</param>
 internal readonly record struct PeerView(DatacenterId Datacenter, TimeSpan Lateness, HealthReport? Report);
 
 /// <summary>

@@ -113,7 +113,7 @@ internal sealed class HealthMonitor(HealthSettings settings) : ISuspicions
 
     /// <param name="peer">Who has answered.</param>
     /// <param name="sentAt">The time of the tick that asked for the ping.</param>
-    /// <param name="answer">Null from silos up to release 0.5.0.</param>
+    /// <param name="answer">Null if the silo has sent no report.</param>
     /// <param name="now">The time.</param>
     public void Answered(Peer peer, TimeSpan sentAt, HealthReport? answer, TimeSpan now)
     {
@@ -206,7 +206,7 @@ internal sealed class HealthMonitor(HealthSettings settings) : ISuspicions
         var pause = pauses.Read(now, margin: state.Verdict is null ? settings.Tick : 2 * settings.Tick);
         var own = new SiloDelays(store.Flush, store.Unfinished, pause, network);
 
-        // Silos up to release 0.5.0 report nothing. They may be as slow as this one, but they are probably neither hung nor cut off.
+        // A silo without a report may be as slow as this one, but it is probably neither hung nor cut off.
         var assumed = own with { Unfinished = TimeSpan.Zero, Network = TimeSpan.Zero };
         var others = answering.ConvertAll(peer => new PeerDelays(
             peer.Peer.Datacenter, peer.Report?.Delays ?? assumed, now - peer.AskedAt, peer.Report?.Verdict is { IsRecovering: false }));

@@ -5,7 +5,7 @@ using Orleans.Services;
 namespace MultiDc.Server.Replicas.Suspicion;
 
 /// <summary>
-/// Answers the pings of silos in the same Orleans cluster. Only silos with <see cref="ReleaseGate.Health"/> have it. Orleans hashes its
+/// Answers the pings of silos in the same Orleans cluster. Orleans hashes its
 /// full name, which therefore must not change.
 /// </summary>
 [Alias("MultiDc.IHealthService")]

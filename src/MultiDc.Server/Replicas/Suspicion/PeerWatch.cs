@@ -36,7 +36,7 @@ internal sealed class PeerWatch(Peer peer, HealthSettings settings)
 
     public bool IsConnected { get; private set; }
 
-    /// <summary>Null before the first answer, and from silos up to release 0.5.0.</summary>
+    /// <summary>Null before the first answer.</summary>
     public HealthReport? Report { get; private set; }
 
     /// <summary>When the latest answered ping was sent. The report is no older than that.</summary>

@@ -38,7 +38,7 @@ internal sealed class PingTargets(
     }
 
     private IEnumerable<SiloPlace> ChooseSilos(DatacenterId datacenter) => topology.SilosOf(datacenter)
-        .Where(silo => ReleaseGate.Health.Admits(silo.Protocol) == true && !silo.Address.Endpoint.Equals(own.SiloAddress.Endpoint))
+        .Where(silo => silo.Protocol is not null && !silo.Address.Endpoint.Equals(own.SiloAddress.Endpoint))
         .OrderByDescending(static silo => silo.Address.Generation)
         .DistinctBy(static silo => silo.Name)
         .OrderBy(silo => HashCode.Combine(silo.Name, own.Name))
@@ -48,12 +48,6 @@ internal sealed class PingTargets(
     {
         var lost = gateway.Lost;
         var grains = gateway.Grains ?? throw new InvalidOperationException("the connection has just been closed");
-        if (ReleaseGate.Health.Admits(gateway.System?.Protocol) != true)
-        {
-            await grains.Get<IPingGrain>(gateway.Gateway).PingAsync().WaitAsync(lost).ConfigureAwait(false);
-            return null;
-        }
-
         // Pings have their own activation, so that they do not wait while parcels are decoded.
         return await grains.Get<IRaftReceiverGrain>($"{gateway.Datacenter}/ping").GetHealthAsync(gate.Own).WaitAsync(lost)
             .ConfigureAwait(false);

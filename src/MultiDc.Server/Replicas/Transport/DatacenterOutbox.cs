@@ -15,9 +15,6 @@ namespace MultiDc.Server.Replicas.Transport;
 internal sealed record OutboxSurroundings(
     SiloCredential Credential, OutboxOptions Options, TaskScheduler Scheduler, TimeProvider Time, ReplicaMetrics Metrics, ILogger Logger)
 {
-    /// <summary>Whether all silos can join <see cref="FramePieces"/>.</summary>
-    public Func<bool> MayCutFrames { get; init; } = static () => false;
-
     /// <summary>Null unless <see cref="LinkOptions.DiscoverSilos"/> is set.</summary>
     public DiscoverySetup? Discovery { get; init; }
 

@@ -39,7 +39,7 @@ internal sealed class FrameDelivery(
             {
                 calls.SendFrame(replica, frame, credential);
             }
-            else if (mayForwardParcels && findSilo(replica) is { } silo && ReleaseGate.ForwardedParcels.Admits(silo.Protocol) == true)
+            else if (mayForwardParcels && findSilo(replica) is { } silo)
             {
                 // Even a lone frame travels in a parcel, because two ways would change the order.
                 parcels ??= [];

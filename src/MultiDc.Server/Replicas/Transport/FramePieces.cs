@@ -4,8 +4,7 @@ namespace MultiDc.Server.Replicas.Transport;
 
 /// <summary>
 /// Divides the messages of a large frame among several frames, and joins them at the receiving replica. Orleans delivers the
-/// messages of one connection in any order. If a piece is missing, the whole frame is lost, and Raft sends it again. Pieces need
-/// <see cref="ReleaseGate.BulkLanes"/>.
+/// messages of one connection in any order. If a piece is missing, the whole frame is lost, and Raft sends it again.
 /// <code>
 /// version (2), the frame's ID (8), its length (4), the offset of this piece (4), the bytes; numbers are little-endian
 /// </code>

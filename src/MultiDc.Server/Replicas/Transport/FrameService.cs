@@ -7,7 +7,7 @@ using Orleans.Services;
 namespace MultiDc.Server.Replicas.Transport;
 
 /// <summary>
-/// Takes the frames that another silo of its datacenter has received. Only silos with <see cref="ReleaseGate.ForwardedParcels"/> have it.
+/// Takes the frames that another silo of its datacenter has received.
 /// Orleans hashes its full name, which therefore must not change.
 /// </summary>
 [Alias("MultiDc.IFrameService")]

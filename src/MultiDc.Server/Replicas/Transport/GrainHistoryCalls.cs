@@ -11,23 +11,12 @@ namespace MultiDc.Server.Replicas.Transport;
 /// heartbeats and small writes. Each replica has one request at a time, which bounds the queues here.
 /// </summary>
 internal sealed class GrainHistoryCalls(
-    IDatacenterLinks links, ISiloTopology topology, RingView ring, SiloAuthenticator gate, TimeProvider time) : IHistoryCalls
+    IDatacenterLinks links, SiloAuthenticator gate, TimeProvider time) : IHistoryCalls
 {
     // For each datacenter. So many first pages together are still light traffic, see BulkLimits.
     private const int MaxCalls = 64;
 
     private readonly ConcurrentDictionary<DatacenterId, Way> ways = new();
-
-    /// <summary>Whether silos with these protocols all know the call. Null if that is not known yet.</summary>
-    public static bool? AllAdmit(IReadOnlyCollection<int?> protocols)
-    {
-        if (protocols.Any(static protocol => ReleaseGate.HistoryFetches.Admits(protocol) == false))
-        {
-            return false;
-        }
-
-        return protocols.Count == 0 || protocols.Contains(null) ? null : true;
-    }
 
     public TimeSpan DistanceTo(DatacenterId datacenter)
     {
@@ -45,18 +34,8 @@ internal sealed class GrainHistoryCalls(
         await way.Calls.WaitAsync(stop);
         try
         {
-            if (!links.TryGetLink(peer.Datacenter, out var link))
-            {
-                return null;
-            }
-
-            var admits = AllAdmit(ProtocolsOf(link));
-            if (admits == false)
-            {
-                return OlderChanges.None;
-            }
-
-            if (admits is null || !link.IsUp || !link.TryGetGrain<IReplicaPeerGrain>(peer.ToString(), out var grain))
+            if (!links.TryGetLink(peer.Datacenter, out var link) || !link.IsUp
+                || !link.TryGetGrain<IReplicaPeerGrain>(peer.ToString(), out var grain))
             {
                 return null;
             }
@@ -67,23 +46,6 @@ internal sealed class GrainHistoryCalls(
         {
             way.Calls.Release();
         }
-    }
-
-    // Any silo of the datacenter may be the one that passes the call on.
-    private List<int?> ProtocolsOf(IDatacenterLink link)
-    {
-        var listed = ring.Ring.Members.Where(silo => silo.Datacenter == link.Datacenter);
-        List<int?> protocols = [.. listed.Select(static silo => silo.Protocol)];
-        if (link is SameClusterLink)
-        {
-            protocols.AddRange(topology.SilosOf(link.Datacenter).Select(static silo => silo.Protocol));
-        }
-        else if (protocols.Count > 0)
-        {
-            protocols.Add(link.System?.Protocol);
-        }
-
-        return protocols;
     }
 
     private async Task<OlderChanges?> SendAsync(IDatacenterLink link, CallWindow pages, IReplicaPeerGrain peer, OlderChangesRequest request)

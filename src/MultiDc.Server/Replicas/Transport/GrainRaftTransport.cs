@@ -26,14 +26,13 @@ internal sealed class GrainRaftTransport : IRaftTransport, IDisposable
 
     public GrainRaftTransport(
         IDatacenterLinks links, SiloAuthenticator gate, OutboxOptions options, TaskScheduler scheduler, TimeProvider time,
-        ReplicaMetrics metrics, ILogger<GrainRaftTransport> logger, Func<bool>? mayCutFrames = null, DiscoverySetup? discovery = null)
+        ReplicaMetrics metrics, ILogger<GrainRaftTransport> logger, DiscoverySetup? discovery = null)
     {
         this.links = links;
         this.gate = gate;
         this.time = time;
-        mayCutFrames ??= static () => false;
         open = link => new(
-            link, new(gate.Own, options, scheduler, time, metrics, logger) { MayCutFrames = mayCutFrames, Discovery = discovery });
+            link, new(gate.Own, options, scheduler, time, metrics, logger) { Discovery = discovery });
         links.DatacentersChanged += Follow;
         Follow();
     }

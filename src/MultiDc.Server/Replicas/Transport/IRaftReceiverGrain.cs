@@ -23,12 +23,12 @@ internal interface IRaftReceiverGrain : IGrainWithStringKey
     Task ReceiveAsync(RaftParcel parcel, SiloCredential credential);
 
     /// <summary>
-    /// Lists the replicas that run on this silo. Null if the caller knows this version. Silos of release 0.2.0 do not have this method.
+    /// Lists the replicas that run on this silo. Null if the caller knows this version.
     /// </summary>
     [AlwaysInterleave, Alias("ListReplicas")]
     Task<SiloReplicas?> ListReplicasAsync(long knownVersion, SiloCredential credential);
 
-    /// <summary>Answers a ping with this silo's delays. Only for silos with <see cref="ReleaseGate.Health"/>.</summary>
+    /// <summary>Answers a ping with this silo's delays.</summary>
     [AlwaysInterleave, Alias("GetHealth")]
     Task<HealthReport> GetHealthAsync(SiloCredential credential);
 }

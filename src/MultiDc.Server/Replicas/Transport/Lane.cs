@@ -21,8 +21,7 @@ internal sealed class Lane(DatacenterId datacenter, TimeProvider time) : IDatace
 
     public DatacenterId Datacenter => datacenter;
 
-    /// <summary>False also for a silo of release 0.2.0 or earlier, which knows no lanes.</summary>
-    public bool IsUp => client is { IsUp: true, System.Protocol: > 0 } && time.GetTimestamp() >= Volatile.Read(ref restsUntil);
+    public bool IsUp => client is { IsUp: true, System: not null } && time.GetTimestamp() >= Volatile.Read(ref restsUntil);
 
     public TimeSpan? Distance => client?.Distance;
 

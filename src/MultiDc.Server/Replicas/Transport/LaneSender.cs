@@ -215,7 +215,6 @@ internal sealed partial class LaneSender : IDisposable
 
     private BulkParcel? TakeParcel()
     {
-        var mayCut = surroundings.MayCutFrames();
         lock (gate)
         {
             // The connection changes only when nothing is on its way, so that no parcel overtakes another.
@@ -230,7 +229,7 @@ internal sealed partial class LaneSender : IDisposable
             var pieceBytes = window.PieceBytes(now);
             var frames = new List<AppendQueues.Taken>();
             var bytes = 0L;
-            while (bytes < pieceBytes && queues.TryTake(mayCut ? pieceBytes : int.MaxValue, out var taken))
+            while (bytes < pieceBytes && queues.TryTake(pieceBytes, out var taken))
             {
                 frames.Add(taken);
                 bytes += OutboxBudget.BytesOf(taken.Frame);

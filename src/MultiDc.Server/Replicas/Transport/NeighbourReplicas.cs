@@ -38,8 +38,7 @@ internal sealed partial class NeighbourReplicas(
         try
         {
             var view = topology.View;
-            SiloPlace[] silos = [.. topology.SilosOf(local)
-                .Where(silo => !silo.Address.Equals(self) && ReleaseGate.ForwardedBundles.Admits(silo.Protocol) == true)];
+            SiloPlace[] silos = [.. topology.SilosOf(local).Where(silo => !silo.Address.Equals(self))];
             var lists = await Task.WhenAll(silos.Select(AskAsync));
             var isUnchanged = lists.SequenceEqual(routes.Lists, ReferenceEqualityComparer.Instance);
             routes = new(view, silos, lists, isUnchanged ? routes.Positions : SiloReplicas.RoutesOf(lists));

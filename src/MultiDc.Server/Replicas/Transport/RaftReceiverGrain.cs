@@ -20,7 +20,7 @@ internal sealed class RaftReceiverGrain(
     private DatacenterId datacenter;
     private KeyValuePair<string, object?> lane;
 
-    /// <summary>The key of a lane's grain. The first lane has the one that earlier releases use.</summary>
+    /// <summary>The key of a lane's grain. The first lane has no number.</summary>
     public static string KeyOf(DatacenterId datacenter, int lane) => lane == 0 ? datacenter.Value : $"{datacenter.Value}/{lane}";
 
     public override async Task OnActivateAsync(CancellationToken cancellationToken)

@@ -60,8 +60,7 @@ internal sealed partial class SiloDiscovery : IDisposable
         var listAt = TimeSpan.Zero;
         while (await PauseAsync())
         {
-            // Only silos that answer link probes list their neighbours.
-            if (Now >= listAt && remote.IsUp && ReleaseGate.LinkProbes.Admits(remote.System?.Protocol) == true)
+            if (Now >= listAt && remote.IsUp)
             {
                 listAt = Now + setup.Period;
                 await ListSilosAsync();

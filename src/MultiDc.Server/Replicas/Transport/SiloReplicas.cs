@@ -11,7 +11,7 @@ namespace MultiDc.Server.Replicas.Transport;
 internal sealed record SiloReplicas([property: Id(0)] long Version, [property: Id(1)] ImmutableArray<string> Addresses)
 {
     /// <summary>
-    /// The gateways of the silo's datacenter, which can change without a new version. Null up to release 0.5.0, and within a datacenter.
+    /// The gateways of the silo's datacenter, which can change without a new version. Null within a datacenter.
     /// </summary>
     [Id(2)]
     public SiloGateway[]? Gateways { get; init; }

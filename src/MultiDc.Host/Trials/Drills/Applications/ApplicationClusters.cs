@@ -5,7 +5,7 @@ namespace MultiDc.Trials.Drills.Applications;
 
 /// <summary>
 /// An application and the lines that control its load. They are plain words instead of <see cref="Order"/> records, because the program may
-/// come from an earlier release.
+/// come from the previous release.
 /// </summary>
 /// <param name="Program">The executable. Its arguments are CONFIGURATION APPLICATION CLUSTER ADDRESS:PORT EVENTS MODE.</param>
 /// <param name="Mode">The last argument.</param>

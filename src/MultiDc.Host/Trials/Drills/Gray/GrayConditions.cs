@@ -113,7 +113,7 @@ internal static class GrayConditions
             yield return $"status did not call {result.Cause.Victim} degraded within {MaxNamingSeconds} s";
         }
 
-        // These are the gaps of release 0.5.0, plus half a second, because the time between two puts limits the precision.
+        // These are the accepted gaps, plus half a second, because the time between two puts limits the precision.
         int? limit = result.Cause.Kind switch
         {
             GrayKind.Kill => 1,

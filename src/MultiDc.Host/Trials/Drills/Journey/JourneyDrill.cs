@@ -8,8 +8,7 @@ namespace MultiDc.Trials.Drills.Journey;
 /// <param name="Rest">How long clients work after each stage.</param>
 /// <param name="Workers">The number of readers in each datacenter with clients, and also of writers.</param>
 /// <param name="Seed">The seed of all random choices.</param>
-/// <param name="EarlierClient">The program <c>MultiDc.Upgrade.Client</c>, built with an earlier release. Null: none.</param>
-internal sealed record JourneyOptions(TimeSpan Rest, int Workers, ulong Seed, string? EarlierClient);
+internal sealed record JourneyOptions(TimeSpan Rest, int Workers, ulong Seed);
 
 /// <summary><c>multidc drill journey</c>. It starts its own silos, so it needs no script.</summary>
 internal static class JourneyDrill
@@ -23,22 +22,16 @@ internal static class JourneyDrill
         var workers = Number("--workers",
             "The number of readers, and the number of writers, in each datacenter that has clients.", 2, 1, 1_000);
         var seed = Number("--seed", "The seed for the random number generator.", 1UL);
-        var earlier = new Option<FileInfo?>("--earlier-client")
-        {
-            Description = "Also run this client of an earlier release. tests/MultiDc.Upgrade.Tests builds one.", HelpName = "dll",
-        };
         var json = new Option<bool>("--json") { Description = "Print the report as one JSON object." };
         var command = new Command(
             Name,
             "Grow a system from one silo to three silos, to three datacenters and to five, and shrink it to three, under load. The drill "
             + "runs the silos itself, on this machine.")
-        { seconds, workers, seed, earlier, json };
+        { seconds, workers, seed, json };
         command.SetAction(async (parsed, stop) =>
         {
             var isJson = parsed.GetValue(json);
-            JourneyOptions options = new(
-                TimeSpan.FromSeconds(parsed.GetValue(seconds)), parsed.GetValue(workers), parsed.GetValue(seed),
-                parsed.GetValue(earlier)?.FullName);
+            JourneyOptions options = new(TimeSpan.FromSeconds(parsed.GetValue(seconds)), parsed.GetValue(workers), parsed.GetValue(seed));
             var report = await RunAsync(options, (isJson ? surroundings.Error : surroundings.Out).WriteLine, stop);
             if (isJson)
             {

@@ -30,9 +30,6 @@ internal sealed class JourneyReport : DrillReport
     /// <summary>The operations of all clients.</summary>
     public required IReadOnlyList<Operation> History { get; init; }
 
-    /// <summary>The number of operations by a client of an earlier release. Null: there was none.</summary>
-    public required int? EarlierOperations { get; init; }
-
     /// <summary>The start of the final reads.</summary>
     public required long ReadFrom { get; init; }
 
@@ -57,9 +54,6 @@ internal sealed class JourneyReport : DrillReport
             $"stage        {stage.What}: {Seconds(stage.Length)}; writes to a shard paused at most {Seconds(stage.WritePause)}, "
             + $"reads {Seconds(stage.ReadPause)}"),
         $"history      {History.Count:n0} operations: {Judgement.Count(History)}",
-        EarlierOperations is { } earlier
-            ? $"earlier      {earlier:n0} of them by a client of an earlier release"
-            : "earlier      no client of an earlier release: --earlier-client names one",
         .. judgement.Value.Describe(),
         $"watches      {Streams.Count()} watchers were told {comparison.Value.Compared:n0} changes, and resumed "
             + $"{Streams.Sum(static stream => stream.Resumed)} times",
@@ -83,7 +77,6 @@ internal sealed class JourneyReport : DrillReport
         Ok = Count(OperationResult.Ok),
         Fail = Count(OperationResult.Fail),
         Unknown = Count(OperationResult.Unknown),
-        EarlierOperations,
         WatchedChanges = comparison.Value.Compared,
         LocksTaken = Holdings.Count(),
         Problems = Problems(),

@@ -13,16 +13,12 @@ namespace MultiDc.Trials.Drills.Journey;
 internal sealed class JourneyRun(JourneyOptions options, string folder, Action<string> say, TimeProvider time, CancellationToken stop)
     : IDisposable
 {
-    /// <summary>The first client number of the earlier release. Those of the parts are lower.</summary>
-    private const int FirstEarlierClient = 1_000_000_000;
-
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(4);
 
     private readonly JourneySystem system = new(folder, time, ["east", "east", "east", "west", "north", "south", "centre"]);
     private readonly long startedAt = time.GetTimestamp();
     private readonly List<DrillProcess> parts = [];
     private readonly List<JourneyStage> stages = [];
-    private Process? earlier;
 
     public async Task<JourneyReport> PlayAsync()
     {
@@ -36,7 +32,6 @@ internal sealed class JourneyRun(JourneyOptions options, string folder, Action<s
         system.Start("east", 1);
         await DoAsync("put greeting hello");
         Tell("one silo");
-        StartEarlierClient();
         await StartClientsAsync("east");
         await RestAsync();
 
@@ -77,12 +72,6 @@ internal sealed class JourneyRun(JourneyOptions options, string folder, Action<s
     public void Dispose()
     {
         parts.ForEach(static part => part.Dispose());
-        if (earlier is { HasExited: false } running)
-        {
-            running.Kill();
-        }
-
-        earlier?.Dispose();
         system.Dispose();
     }
 
@@ -105,8 +94,6 @@ internal sealed class JourneyRun(JourneyOptions options, string folder, Action<s
     private long Now => time.NanosecondsSince(startedAt);
 
     private string HistoryOf(int part) => Path.Combine(folder, $"history-{part}.ndjson");
-
-    private string EarlierHistory => Path.Combine(folder, "history-earlier.ndjson");
 
     private async Task StageAsync(string what, Func<Task> change)
     {
@@ -158,56 +145,18 @@ internal sealed class JourneyRun(JourneyOptions options, string folder, Action<s
         await part.OrderAsync(new WorkOrder(), stop);
     }
 
-    private void StartEarlierClient()
-    {
-        if (options.EarlierClient is { } program)
-        {
-            // A client of 0.1.0 reaches only leaders in the datacenters that it lists. The last datacenter's clients list all.
-            var settings = JsonNode.Parse(File.ReadAllText(system.ClientConfigurationOf("centre")))!;
-            settings["MultiDc"]!["Datacenter"] = "east";
-            var file = Path.Combine(folder, "client-earlier.json");
-            File.WriteAllText(file, settings.ToJsonString());
-            earlier = Process.Start(new ProcessStartInfo(
-                "dotnet", [program, "load", file, EarlierHistory, $"{FirstEarlierClient}"])
-            {
-                RedirectStandardInput = true,
-                RedirectStandardOutput = true,
-            })!;
-        }
-    }
-
     private async Task<JourneyReport> JudgeAsync()
     {
-        Operation[] earlierHistory = [];
-        if (earlier is { } client)
-        {
-            client.StandardInput.Close();
-            await client.WaitForExitAsync(stop);
-            if (client.ExitCode != 0)
-            {
-                throw new DrillFailedException($"the client of the earlier release ended with {client.ExitCode}; the logs are in {folder}");
-            }
-
-            // Its times count from the start of the machine.
-            var offset = (long)(startedAt * (1e9 / Stopwatch.Frequency));
-            earlierHistory = [.. HistoryFile.Read(EarlierHistory).Select(operation => operation with
-            {
-                Start = operation.Start - offset, End = operation.End - offset,
-            })];
-        }
-
         await OrderAllAsync(new RestOrder());
         await parts[0].OrderAsync(new MarkEndOrder(JourneyPart.Shards), stop);
         Tell("all quiet; reading every key once more");
         var readFrom = Now;
-        var others = earlierHistory.Select(static operation => operation.Key).Distinct();
-        await parts[0].OrderAsync(new ReadAllOrder([.. others]), stop);
+        await parts[0].OrderAsync(new ReadAllOrder(), stop);
         await OrderAllAsync(new WriteHistoryOrder());
         return new()
         {
             Stages = stages,
-            History = [.. parts.SelectMany((_, i) => HistoryFile.Read(HistoryOf(i))), .. earlierHistory],
-            EarlierOperations = earlier is null ? null : earlierHistory.Length,
+            History = [.. parts.SelectMany((_, i) => HistoryFile.Read(HistoryOf(i)))],
             ReadFrom = readFrom,
             Notes = await Task.WhenAll(parts.Select(part => part.AskAsync(new JourneyNotesOrder(), stop))),
         };

@@ -37,7 +37,7 @@ export interface ApplicationStatus {
 
 export interface Cluster {
   name: string;
-  /** Null if its silos do not report one, as in release 0.5.0. */
+  /** Null if its silos do not report one. */
   datacenter: string | null;
   /** lost: none of its silos has a lease. registered: it needs no leases, so only its membership table is known. */
   state: 'open' | 'draining' | 'drained' | 'unreachable' | 'lost' | 'registered';
@@ -76,8 +76,8 @@ export interface IndexPage { indexes: GrainIndex[]; countLimit: number }
 export interface GrainIndex {
   /** The name and the version, such as "by-customer.1". */
   id: string;
-  /** behind: too many marks. failing: a state is unreadable. waiting: for the upgrade of a MultiDc silo. leftover: only keys remain. */
-  state: 'ready' | 'building' | 'behind' | 'failing' | 'waiting' | 'incomplete' | 'leftover';
+  /** behind: too many marks. failing: a state is unreadable. leftover: only keys remain. */
+  state: 'ready' | 'building' | 'behind' | 'failing' | 'incomplete' | 'leftover';
   shards: number;
   completeShards: number;
   /** The states that the build has passed in the shards that are not complete yet. */

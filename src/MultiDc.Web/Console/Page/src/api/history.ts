@@ -63,7 +63,7 @@ export interface Datacenter {
   lostSilos: { name: string; replicas: number | null }[];
   /** What to do, in sentences; commands stand between backticks. Empty if nothing is lost. */
   advice: string[];
-  /** Its silos that are degraded or recovering, whether or not they answer. Release 0.5.0 does not send this. */
+  /** Its silos that are degraded or recovering, whether or not they answer. */
   slowSilos?: SlowSilo[];
 }
 
@@ -170,7 +170,7 @@ export interface Arc {
 /** GET api/silos?skip=N: at most 200 silos, by datacenter and name. Moves are in Overview. */
 export interface SiloPage { silos: Silo[]; total: number }
 
-/** What a silo of an earlier release does not tell is null. */
+/** What a silo does not tell is null. */
 export interface Silo {
   datacenter: string;
   name: string;
@@ -213,7 +213,7 @@ export interface History {
   readP99: (number | null)[];
   writeP50: (number | null)[];
   writeP99: (number | null)[];
-  /** Reads and writes that each datacenter's leaders answered. Null: it has no figure (paused, dead, or of an earlier release). */
+  /** Reads and writes that each datacenter's leaders answered. Null: it has no figure (paused or dead). */
   datacenters: { name: string; requestsPerSecond: (number | null)[] }[];
   /** The spans of the incidents, to shade in the charts. to: null while it lasts. */
   outages: { what: string; from: number; to: number | null }[];
@@ -237,7 +237,7 @@ export interface HistoryEvent {
   datacenter: string | null;
 }
 
-/** GET api/incidents: the last 20 of each, latest first. A silo of 0.3.0 tells no downtimes. */
+/** GET api/incidents: the last 20 of each, latest first. */
 export interface Incidents { incidents: Incident[]; downtimes?: Downtime[] }
 
 /** A time in which the state was "down". */

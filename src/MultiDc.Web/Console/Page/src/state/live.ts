@@ -35,7 +35,7 @@ async function readStream(): Promise<void> {
   let timer = waitForNext();
   try {
     for await (const next of listen<Overview>('events', undefined, silent.signal)) {
-      if (!Object.hasOwn(next, 'state')) throw new Failure('the silo now runs an earlier release: reload this page', 'invalid');
+      if (!Object.hasOwn(next, 'state')) throw new Failure('the silo now runs another release: reload this page', 'invalid');
       clearTimeout(timer);
       timer = waitForNext();
       batch(() => {

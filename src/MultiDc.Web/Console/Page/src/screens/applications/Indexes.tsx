@@ -17,7 +17,6 @@ const looks: Record<GrainIndex['state'], [string, Tone]> = {
   building: ['Building', 'plain'],
   behind: ['Too many marks', 'warn'],
   failing: ['Unreadable state', 'bad'],
-  waiting: ['Waiting for an upgrade', 'warn'],
   incomplete: ['Incomplete', 'warn'],
   leftover: ['Only keys remain', 'plain'],
 };

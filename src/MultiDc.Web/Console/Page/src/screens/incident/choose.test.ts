@@ -37,6 +37,6 @@ test('the address of an outage that was merged opens the whole incident', () => 
   expect(choose({ incidents: [hiccup, merged] }, ['incident', '95100', 'dc3'])).toBe(merged);
 });
 
-test('a silo of 0.3.0 tells no downtimes', () => {
+test('an answer may have no downtimes', () => {
   expect(choose({ incidents: [hiccup, fatal] }, ['incident'])).toBe(hiccup);
 });

@@ -3,8 +3,8 @@ using MultiDc.Ring;
 
 namespace MultiDc.Client.Tests;
 
-/// <summary>A client that a program of release 0.1.0 wraps around ours: it implements what the interface had then.</summary>
-internal sealed class EarlierClient(IMultiDcClient inner) : IMultiDcClient
+/// <summary>A client that an application wraps around ours. It implements only the members that have no default.</summary>
+internal sealed class MinimalClient(IMultiDcClient inner) : IMultiDcClient
 {
     public Task<ReadResult> GetAsync(string keyspace, ReadOnlyMemory<byte> key, TimeSpan? timeout = null,
         CancellationToken cancellationToken = default) =>
@@ -15,7 +15,7 @@ internal sealed class EarlierClient(IMultiDcClient inner) : IMultiDcClient
             CancellationToken cancellationToken = default) =>
         inner.GetAsync(keyspace, key, level, timeout, cancellationToken);
 
-    public IMultiDcClient InSession(ReadSession session) => new EarlierClient(inner.InSession(session));
+    public IMultiDcClient InSession(ReadSession session) => new MinimalClient(inner.InSession(session));
 
     public Task<WriteResult> PutAsync(
         string keyspace, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, TimeSpan? timeout = null,

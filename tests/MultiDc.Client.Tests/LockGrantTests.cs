@@ -8,16 +8,13 @@ using static MultiDc.Client.Tests.FakeDatacenters;
 
 namespace MultiDc.Client.Tests;
 
-public sealed class LockGateTests
+public sealed class LockGrantTests
 {
-    [Theory]
-    [InlineData(5, false)]
-    [InlineData(6, true)]
-    public async Task A_batch_grants_the_lease_only_if_all_silos_can_apply_it(int protocolOfB, bool isOneWrite)
+    [Fact]
+    public async Task One_batch_grants_the_lease_and_takes_the_lock()
     {
         var time = new FakeTimeProvider();
-        var ring = RingSnapshot.Empty.WithKeyspace(new("default", 1, [A, B, C]))
-            .WithMembersOf(A, [new("a1", A, 1) { Protocol = 6 }]).WithMembersOf(B, [new("b1", B, 1) { Protocol = protocolOfB }]);
+        var ring = RingSnapshot.Empty.WithKeyspace(new("default", 1, [A, B, C]));
         var world = new FakeDatacenters
         {
             Ring = _ => Task.FromResult<RingSnapshot?>(ring),
@@ -31,6 +28,6 @@ public sealed class LockGateTests
         await locks.AcquireAsync("default", "l", TimeSpan.FromSeconds(10));
 
         var grantsInBatch = world.Writes.Select(static one => NewLease.FindGrant(one.Request.Operation) is not null);
-        Assert.Equal(isOneWrite ? [true] : [false, false], grantsInBatch);
+        Assert.Equal([true], grantsInBatch);
     }
 }
