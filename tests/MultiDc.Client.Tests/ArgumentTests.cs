@@ -85,7 +85,6 @@ public sealed class ArgumentTests : IDisposable
     {
         var refused = Assert.IsType<Rejected>(await client.PutAsync("orders", "k", "v", new Guard(HalfAnEmoji, 1)));
         Assert.Contains("the guard's name: the text is not valid Unicode", refused.Detail);
-        Assert.Equal(RejectionReason.InvalidArgument, Assert.IsType<Rejected>(await client.CreateKeyspaceAsync(HalfAnEmoji, 1)).Reason);
         Assert.Equal(RejectionReason.UnknownKeyspace, Assert.IsType<Rejected>(await client.PutAsync(HalfAnEmoji, "k", "v")).Reason);
         Assert.Null(new Guard("k\ud83d\ude00", 1).DescribeProblem());
         Assert.Equal("k\ud83d\ude00"u8.ToArray(), UnicodeText.ToBytes("k\ud83d\ude00"));

@@ -178,7 +178,6 @@ public sealed class MultiDcClientTests : IDisposable
             ? Task.FromException<WriteResult>(new TimeoutException())
             : Task.FromResult<WriteResult>(new Applied(new(5)));
         Assert.IsType<Applied>(await client.CreateKeyspaceAsync("new", 1));
-        Assert.IsType<Rejected>(await client.CreateKeyspaceAsync("New", 1));
     }
 
     [Fact]

@@ -44,7 +44,7 @@ public sealed class TicketedCallTests
         world.DefineKeyspace = static (_, _) => Task.FromResult<WriteResult>(new Rejected(RejectionReason.LoginRequired, "log in"));
         Assert.True(new TicketedLinks(world, login).TryGetLink(FakeDatacenters.A, out var link));
         Assert.True(link.TryGetGrain<IRingGrain>("a", out var ring));
-        var refused = Assert.IsType<Rejected>(await ring.CreateKeyspaceAsync(new("orders", 1, [FakeDatacenters.A])));
+        var refused = Assert.IsType<Rejected>(await ring.DefineKeyspaceAsync(new("orders", 1, [FakeDatacenters.A])));
         Assert.Equal((reason, LateLogin.Problem), (refused.Reason, refused.Detail));
     }
 
