@@ -25,13 +25,7 @@ public sealed class DirectRenewalTests(AccessCluster shared)
         var cluster = shared.Cluster;
         foreach (var user in new[] { "busy", "neighbour" })
         {
-            var role = new AccessRole(user, "default", "busy/", AccessRight.Write);
-            Assert.Null((await AccessCluster.RightsOf(cluster).GrantAsync(role)).Failure);
-            await cluster.WaitAsync(
-                "all silos know the right",
-                () => Task.FromResult(cluster.Silos.All(silo =>
-                    silo.Services.GetRequiredService<AccessKeeper>().Policy.Record.Roles.Contains(role))),
-                static all => all, static _ => "not all do");
+            await AccessCluster.GrantAsync(cluster, new AccessRole(user, "default", "busy/", AccessRight.Write));
         }
 
         using var locks = new MultiDcLocks(shared.ClientOf(cluster, "busy"), TimeProvider.System, Random.Shared.NextDouble);
