@@ -28,7 +28,7 @@ internal sealed record StoredMember(
     SiloAddress Silo, int Version, SiloStatus Status, int ProxyPort, string? HostName, string? SiloName, string? RoleName, int UpdateZone,
     int FaultZone, DateTime StartTime, DateTime AliveTime, StoredVote[] Votes)
 {
-    /// <summary>Null if a silo of release 0.5.0 or earlier has written the table since this row was inserted.</summary>
+    /// <summary>Null if a silo of release 0.5.0 or earlier stored this row.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Datacenter { get; init; }
 

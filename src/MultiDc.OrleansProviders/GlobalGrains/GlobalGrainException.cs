@@ -27,7 +27,7 @@ internal sealed class NotOwnerException(GrainId grain, string reason) : GlobalGr
     [Id(0)]
     public string Reason { get; } = reason;
 
-    /// <summary>True if the silo has refused an activation while it hands over its grains. Release 0.4.0 never sets it.</summary>
+    /// <summary>True if the silo has refused an activation while it hands over its grains.</summary>
     [Id(1)]
     public bool IsSiloStopping { get; init; }
 }

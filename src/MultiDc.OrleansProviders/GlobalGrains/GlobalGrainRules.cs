@@ -49,7 +49,7 @@ internal sealed class GlobalGrainRules(IServiceProvider services) : IGlobalGrain
             yield return $"CachedReadBytes is {options.CachedReadBytes}. Use a positive number of bytes, or 0 to cache nothing.";
         }
 
-        foreach (var problem in FindClassProblems(stopsStart: true))
+        foreach (var problem in FindClassProblems())
         {
             yield return problem;
         }
@@ -64,9 +64,6 @@ internal sealed class GlobalGrainRules(IServiceProvider services) : IGlobalGrain
     }
 
     public bool FollowsCallers(Type grainClass) => following.GetOrAdd(grainClass, static (type, self) => self.MayFollow(type), this);
-
-    /// <summary>Why the classes that release 0.4.0 skipped cannot be global. The silo started with them then, so it still does.</summary>
-    public IEnumerable<string> FindProblemsOfSkippedClasses() => FindClassProblems(stopsStart: false);
 
     /// <summary>What this silo tells the others about its classes.</summary>
     public SiloClasses DescribeClasses()
@@ -83,7 +80,7 @@ internal sealed class GlobalGrainRules(IServiceProvider services) : IGlobalGrain
         }
 
         var global = NamesOf(GlobalTypes.IsGlobal);
-        return new(global, NamesOf(static one => !GlobalTypes.IsGlobal(one)), NamesOf(GlobalTypes.WasSkipped), versions)
+        return new(global, NamesOf(static one => !GlobalTypes.IsGlobal(one)), Skipped: [], versions)
         {
             Streams = options.StreamProviders.Count > 0 ? [.. options.StreamProviders] : null,
         };
@@ -117,16 +114,9 @@ internal sealed class GlobalGrainRules(IServiceProvider services) : IGlobalGrain
             return $"silo {old.SiloAddress} of cluster '{cluster}' has no lease. Give all silos UseMultiDcGlobalGrains() first";
         }
 
-        if (FindProblemsOfSkippedClasses().FirstOrDefault() is { } problem)
-        {
-            return problem.TrimEnd('.');
-        }
-
-        // A silo of release 0.4.0 reports no classes, so it may still have a type that was turned off as global.
-        var hasOlderSilo = view.Silos.Keys.Any(id => view.Statuses.GetValueOrDefault(id) is { Classes: null });
         var types = services.GetRequiredService<GlobalTypes>();
         return local.Where(one => !GlobalTypes.IsGlobal(one.Value) && GlobalTypes.IsOfApplication(ClassOf(one.Key)))
-            .Where(one => types.Contains(one.Key) || (hasOlderSilo && settings.Off.Contains($"{one.Key}")))
+            .Where(one => types.Contains(one.Key))
             .Select(one => $"'{one.Key}' is not global in a silo of cluster '{cluster}'. Finish the rollout first")
             .FirstOrDefault();
     }
@@ -150,14 +140,12 @@ internal sealed class GlobalGrainRules(IServiceProvider services) : IGlobalGrain
 
     private Type ClassOf(GrainType type) => states.AllClasses[type];
 
-    private IEnumerable<string> FindClassProblems(bool stopsStart)
+    private IEnumerable<string> FindClassProblems()
     {
         var all = manifests.LocalGrainManifest.Grains.Remove(StreamGrains.Type);
-        var hasOtherGlobalClasses = all.Values.Any(static one => GlobalTypes.IsGlobal(one) && !GlobalTypes.WasSkipped(one));
         foreach (var (type, properties) in all.Values.Any(GlobalTypes.IsGlobal) ? all : [])
         {
-            var isFatal = hasOtherGlobalClasses && !GlobalTypes.WasSkipped(properties);
-            if (isFatal == stopsStart && FindProblem(ClassOf(type), properties) is { } problem)
+            if (FindProblem(ClassOf(type), properties) is { } problem)
             {
                 yield return $"The grain class {ClassOf(type)} {problem}";
             }

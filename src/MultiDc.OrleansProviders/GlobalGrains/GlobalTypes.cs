@@ -18,8 +18,8 @@ internal sealed class GlobalTypes(IClusterManifestProvider manifests)
 {
     private const string Property = "multidc.global";
 
-    // Silos and clients of release 0.4.0 must not take the classes that they skipped for global. See Records.SkippedClasses.
-    private const string SkippedProperty = "multidc.global.2";
+    // Silos of 0.6.0 mark a global class with this instead if its assembly's name begins with "Orleans.".
+    private const string PrefixedProperty = "multidc.global.2";
 
     // Orleans takes every class that implements a grain interface for a grain class, including the client's wrappers.
     private static readonly string?[] OwnAssemblies =
@@ -27,10 +27,8 @@ internal sealed class GlobalTypes(IClusterManifestProvider manifests)
 
     private volatile Cache? cache;
 
-    public static bool IsGlobal(GrainProperties properties) => properties.Properties.ContainsKey(Property) || WasSkipped(properties);
-
-    /// <summary>True for a global class that release 0.4.0 took for one of Orleans.</summary>
-    public static bool WasSkipped(GrainProperties properties) => properties.Properties.ContainsKey(SkippedProperty);
+    public static bool IsGlobal(GrainProperties properties) =>
+        properties.Properties.ContainsKey(Property) || properties.Properties.ContainsKey(PrefixedProperty);
 
     /// <summary>False for the classes of Orleans and MultiDc.</summary>
     public static bool IsOfApplication(Type grainClass)
@@ -81,9 +79,7 @@ internal sealed class GlobalTypes(IClusterManifestProvider manifests)
             return own is null ? GrainKind.NotDeployed : GrainKind.Cluster;
         }
 
-        // A gateway of release 0.4.0 would refuse to relay a call to a class that it has skipped.
-        var isGlobal = deployed.Exists(static one => one.Properties.ContainsKey(Property)) || deployed.TrueForAll(IsGlobal);
-        return isGlobal ? GrainKind.Global : GrainKind.Cluster;
+        return deployed.Exists(IsGlobal) ? GrainKind.Global : GrainKind.Cluster;
     }
 
     /// <summary>Marks this silo's global classes.</summary>
@@ -102,13 +98,10 @@ internal sealed class GlobalTypes(IClusterManifestProvider manifests)
                 return;
             }
 
-            if (Has<GlobalGrainAttribute>())
+            if (Has<GlobalGrainAttribute>()
+                || (options.Value.AllApplicationGrains && IsOfApplication(grainClass) && !Has<StatelessWorkerAttribute>()))
             {
                 properties[Property] = "1";
-            }
-            else if (options.Value.AllApplicationGrains && IsOfApplication(grainClass) && !Has<StatelessWorkerAttribute>())
-            {
-                properties[HasOrleansPrefix(grainClass) ? SkippedProperty : Property] = "1";
             }
 
             bool Has<T>() => grainClass.IsDefined(typeof(T), inherit: true);

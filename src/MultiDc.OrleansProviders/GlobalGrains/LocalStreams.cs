@@ -32,16 +32,19 @@ internal sealed class LocalStreams(IServiceProvider services)
         }
         else if (OrleansStreaming.ConsumerOf(call) is { } consumer && Types.Contains(consumer.Type))
         {
-            RefuseGlobalConsumer(consumer);
+            throw RefusalOf(consumer);
         }
         else if (OrleansStreaming.IsDelivery(call) && IsGlobalImplicitConsumer(call.TargetId.Type))
         {
             // Only the provider's pulling agent sees the exception.
             Warnings.Add($"The grain class {ClassOf(call.TargetId.Type)} is global, so it does not get the events of other stream "
                 + $"providers. {GlobalGrainRules.StreamRemedy}");
-            RefuseGlobalConsumer(call.TargetId);
+            throw RefusalOf(call.TargetId);
         }
     }
+
+    private static NotSupportedException RefusalOf(GrainId consumer) =>
+        new($"The global grain {consumer} cannot consume a stream. {GlobalGrainRules.StreamRemedy}");
 
     private bool IsGlobalImplicitConsumer(GrainType type) => Types.Contains(type) && IsKnownToBeOn(type)
         && services.GetRequiredService<GrainPropertiesResolver>().TryGetGrainProperties(type, out var properties)
@@ -58,29 +61,9 @@ internal sealed class LocalStreams(IServiceProvider services)
         }
     }
 
-    private void RefuseGlobalConsumer(GrainId consumer)
-    {
-        if (!WasSkipped(consumer.Type) || IsKnownToBeOn(consumer.Type))
-        {
-            throw new NotSupportedException($"The global grain {consumer} cannot consume a stream. {GlobalGrainRules.StreamRemedy}");
-        }
-
-        // It could subscribe in release 0.4.0, and an upgrade must not break that.
-        Warnings.Add($"The grain class {ClassOf(consumer.Type)} consumes a stream, which works only while its type is off. "
-            + GlobalGrainRules.StreamRemedy);
-    }
-
     // A client never learns the settings, and a silo may lack them until its first lease.
     private bool IsKnownToBeOn(GrainType type) =>
         services.GetService<LocalSilo>()?.State is { HasHadLease: true } state && !state.View.Settings.IsOff(type);
-
-    private bool WasSkipped(GrainType type)
-    {
-        var name = GrainType.Create(GlobalTypes.NameOf(type));
-        var manifests = services.GetRequiredService<IClusterManifestProvider>();
-        return manifests.Current.AllGrainManifests.Append(manifests.LocalGrainManifest)
-            .Any(silo => silo.Grains.TryGetValue(name, out var properties) && GlobalTypes.WasSkipped(properties));
-    }
 
     private string ClassOf(GrainType type)
     {

@@ -41,8 +41,6 @@ internal interface IGlobalGrainRules
 
     string? FindObjection(ApplicationView view);
 
-    IEnumerable<string> FindProblemsOfSkippedClasses();
-
     bool FollowsCallers(Type grainClass);
 }
 

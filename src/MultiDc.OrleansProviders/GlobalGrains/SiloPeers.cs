@@ -58,7 +58,7 @@ internal sealed partial class SiloPeers(IServiceProvider services, LocalSilo sil
             return Task.CompletedTask;
         }
 
-        // Silos of release 0.4.0 lack the grain.
+        // A silo that does not use MultiDc's providers lacks the grain.
         var asked = Task.WhenAll(services.GetRequiredService<IClusterManifestProvider>().Current.Silos
             .Where(one => !one.Key.Equals(details.SiloAddress) && one.Value.Grains.ContainsKey(HandoverType))
             .Select(one => AskAsync(one.Key, request)));

@@ -12,8 +12,7 @@ namespace MultiDc.OrleansProviders.GlobalGrains;
 /// <summary>Holds one lease after the other while the silo runs. The silo's start does not wait for MultiDc.</summary>
 internal sealed partial class SiloUpkeep(
     IServiceProvider services, LocalSilo silo, ApplicationWatch watch, GlobalActivations activations, IRelayListener listener,
-    IGlobalGrainRules rules, SiloWarnings warnings, LinkMonitor monitor, GlobalGrainMetrics metrics, ILogger<SiloUpkeep> logger)
-    : IDisposable
+    IGlobalGrainRules rules, LinkMonitor monitor, GlobalGrainMetrics metrics, ILogger<SiloUpkeep> logger) : IDisposable
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan AcquirePatience = TimeSpan.FromSeconds(10);
@@ -61,22 +60,6 @@ internal sealed partial class SiloUpkeep(
             // An application that only uses streams also calls UseMultiDcGlobalGrains, to configure the lease and the relay.
             LogNoClasses(logger);
         }
-
-        foreach (var problem in rules.FindProblemsOfSkippedClasses())
-        {
-            warnings.Add(problem);
-        }
-    }
-
-    private async Task AdoptSkippedClassesAsync(CancellationToken stop)
-    {
-        var records = services.GetRequiredService<ApplicationRecords>();
-        var connection = new ProviderConnection(services, services.GetRequiredService<OwnershipOptions>());
-        var canBeGlobal = !rules.FindProblemsOfSkippedClasses().Any();
-        while (!await SkippedClasses.TryAdoptAsync(records, connection, rules.DescribeClasses().Skipped, canBeGlobal, stop))
-        {
-            await Task.Delay(RetryPause, silo.Time, stop);
-        }
     }
 
     private async Task RunAsync(CancellationToken stop)
@@ -102,7 +85,6 @@ internal sealed partial class SiloUpkeep(
 
     private async Task HoldAsync(CancellationToken stop)
     {
-        await AdoptSkippedClassesAsync(stop);
         var place = services.GetRequiredService<OwnershipOptions>();
         var connection = new ProviderConnection(services, place);
         var record = listener.Describe($"{silo.NewId():N}");

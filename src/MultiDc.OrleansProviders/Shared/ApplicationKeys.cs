@@ -40,8 +40,6 @@ internal sealed class ApplicationKeys(string application)
 
     public string GlobalSettings => $"{AllGlobal}settings";
 
-    public string AdoptedTypes => $"{AllGlobal}adopted";
-
     public string AllConsumers => $"{AllGlobal}consumers/";
 
     /// <summary>Exists for a day after a silo began to search for unused parts.</summary>

@@ -59,7 +59,7 @@ internal sealed record DeliveryReply(
 }
 
 /// <summary>What a consumer says about a delivery that it has not answered.</summary>
-/// <param name="IsAnswered">False if the consumer could not be asked. Those of release 0.5.0 do not know the question.</param>
+/// <param name="IsAnswered">False if the consumer could not be asked.</param>
 /// <param name="Handled">The last event that it has handled. Null if it is not working on a delivery of this subscription.</param>
 internal readonly record struct DeliveryProgress(bool IsAnswered, Position? Handled = null);
 

@@ -36,7 +36,7 @@ internal abstract record StreamRequest
     [GenerateSerializer, Immutable, Alias("MultiDc.Streams.Collect")]
     public sealed record Collect([property: Id(0)] string Source, [property: Id(1)] string? After = null) : StreamRequest
     {
-        /// <summary>The revision of the last write with new entries. Zero if it is not known, or if the sender has release 0.5.0.</summary>
+        /// <summary>The revision of the last write with new entries. Zero if it is not known.</summary>
         [Id(2)]
         public ulong Revision { get; init; }
     }

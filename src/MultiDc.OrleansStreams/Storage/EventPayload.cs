@@ -10,7 +10,7 @@ namespace MultiDc.OrleansStreams.Storage;
 /// <summary>
 /// Reads what a serialized item says about itself, without the application's types. The item is one field of Orleans' format, whose header
 /// names the type. The field's id is the payload's version: 1 if the item has exactly the type of the producer's stream, and 0 if it has
-/// another type, or if release 0.5.0 wrote it. Orleans ignores that id, so every release reads both.
+/// another type, or if release 0.5.0 wrote it. Orleans ignores that id.
 /// </summary>
 internal static class EventPayload
 {

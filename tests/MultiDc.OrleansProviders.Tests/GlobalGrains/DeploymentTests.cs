@@ -10,14 +10,11 @@ namespace MultiDc.OrleansProviders.Tests.GlobalGrains;
 [Trait("Tier", "cluster"), Collection(nameof(World))]
 public sealed class DeploymentTests(World world) : WorldTests(world), IAsyncLifetime
 {
-    private const string OlderReportKey = "app/global/{app}/status/older";
-
     private readonly List<string> running = [];
 
     async Task IAsyncLifetime.DisposeAsync()
     {
         await Task.WhenAll(running.Select(World.StopAsync));
-        await World.Keyspace.DeleteAsync(OlderReportKey);
         await World.Keyspace.DeleteAsync("app/global/{app}/settings");
         await World.Orders.OpenAsync("eu", default);
     }
@@ -29,44 +26,6 @@ public sealed class DeploymentTests(World world) : WorldTests(world), IAsyncLife
         Assert.Equal("1 2 3 4 5 6", await CountByTurnsAsync());
         Assert.Contains(Key, Assert.Single(World["east"].Log.Of(6361)));
         Assert.False(World["east"].Log.Has(6362));
-    }
-
-    [Fact]
-    public async Task Classes_that_an_earlier_release_has_skipped_stay_off_until_they_are_turned_on()
-    {
-        await World.Keyspace.PutAsync(OlderReportKey, """1:{"seen":0,"grains":0,"objection":null}""");
-        var type = ShopGrains.Define("Orleans.Shop.Grains", Key);
-        await StartBothAsync(type);
-        Assert.Equal("1 1 2 2 3 3", await CountByTurnsAsync());
-        Assert.Matches($"own activations of {Key}.*grains on", World["east"].Log.Warnings());
-
-        await World.Orders.TurnOnAsync(["east", "west"], default);
-        await StartAsync("west", silo => silo.Deploy(type));
-        Assert.Equal("1 2 3 4 5 6", await CountByTurnsAsync());
-    }
-
-    [Fact]
-    public async Task A_class_that_an_earlier_release_has_claimed_stays_global_and_is_checked_like_any_other()
-    {
-        await World.Keyspace.PutAsync(OlderReportKey, """1:{"seen":0,"grains":0,"objection":null}""");
-        await World.Keyspace.PutAsync($"app/owners/{{{Key}/2}}", $$"""1:{"silo":"older","activation":"{{Guid.Empty}}"}""");
-        await StartAsync("east", silo => silo.Deploy(ShopGrains.Define("Orleans.Shop.Grains", Key)));
-        Assert.Empty((await World.Orders.ReadAsync(default)).Settings.Off);
-
-        var unsupported = ShopGrains.Define("Orleans.Shop.Grains", Key, hasImplicitSubscription: true);
-        await World.StartAsync("west", configure: silo => silo.Deploy(unsupported));
-        running.Add("west");
-        await World.UntilAsync(() => World["west"].Log.Of(6354).Any(static line => line.Contains("unsupported")));
-    }
-
-    [Fact]
-    public async Task A_skipped_class_that_cannot_be_global_does_not_stop_the_silo()
-    {
-        await StartAsync("east", silo => silo.Deploy(ShopGrains.Define("Orleans.Shop.Grains", Key, hasImplicitSubscription: true)));
-        Assert.Equal(1, await Visits("east").CountAsync());
-        var refusal = await Assert.ThrowsAsync<MultiDcRejectedException>(() => World.Orders.TurnOnAsync(["east"], default));
-        Assert.Matches($"{Key}Grain.*implicit subscription", refusal.Message);
-        Assert.Matches($"{Key}Grain.*implicit subscription", await WarningsAsync());
     }
 
     [Fact]
@@ -139,17 +98,6 @@ public sealed class DeploymentTests(World world) : WorldTests(world), IAsyncLife
             builder => builder.UseMultiDcGlobalGrains().Services.AddSingleton(new GlobalTypes(manifests)));
         Assert.Equal("eu", await client.Services.GetRequiredService<IGrainFactory>().GetGrain<INearGrain>(Key).ClusterAsync());
         await client.StopAsync();
-    }
-
-    [Fact]
-    public async Task A_new_class_stays_off_with_the_skipped_classes_that_are_still_off()
-    {
-        await World.Keyspace.PutAsync(OlderReportKey, """1:{"seen":0,"grains":0,"objection":null}""");
-        var type = ShopGrains.Define("Orleans.Shop.Grains", Key);
-        await StartAsync("east", silo => silo.Deploy(type));
-        await World.Keyspace.DeleteAsync(OlderReportKey);
-        await StartAsync("east", silo => silo.Deploy(type).Deploy(ShopGrains.Define("Orleans.Shop.More", $"{Key}new")));
-        Assert.Equal([Key, $"{Key}new"], (await World.Orders.ReadAsync(default)).Settings.Off);
     }
 
     [Fact]

@@ -11,8 +11,6 @@ namespace MultiDc.OrleansProviders.Tests.GlobalGrains;
 [Trait("Tier", "cluster"), Collection(nameof(World))]
 public sealed class LocalStreamTests(World world) : WorldTests(world), IAsyncLifetime
 {
-    private const string OlderReportKey = "app/global/{app}/status/older";
-
     private readonly CountingAdapter adapter = new();
 
     private string[] Warnings => Service<SiloWarnings>("east").Reported ?? [];
@@ -20,7 +18,6 @@ public sealed class LocalStreamTests(World world) : WorldTests(world), IAsyncLif
     async Task IAsyncLifetime.DisposeAsync()
     {
         await World.StopAsync("east");
-        await World.Keyspace.DeleteAsync(OlderReportKey);
         await World.Keyspace.DeleteAsync("app/global/{app}/settings");
         await World.Orders.OpenAsync("eu", default);
     }
@@ -44,19 +41,6 @@ public sealed class LocalStreamTests(World world) : WorldTests(world), IAsyncLif
 
         var provider = (IControllable)services.GetRequiredKeyedService<IStreamProvider>("queue");
         Assert.Equal("echo", await provider.ExecuteCommand((int)PersistentStreamProviderCommand.AdapterCommandStartRange, "echo"));
-    }
-
-    [Fact]
-    public async Task A_skipped_class_subscribes_from_the_start_until_it_is_turned_on()
-    {
-        await World.Keyspace.PutAsync(OlderReportKey, """1:{"seen":0,"grains":0,"objection":null}""");
-        await StartAsync(
-            "Orleans.Shop.Grains", static services => NewsOf(services).SubscribeAsync(static (_, _) => Task.CompletedTask),
-            silo => silo.AddStartupTask((services, _) => VisitAsync(services)));
-        Assert.Contains(Warnings, one => one.Contains($"{Key}Grain consumes a stream"));
-
-        await World.Orders.TurnOnAsync(["east"], default);
-        await Assert.ThrowsAsync<NotSupportedException>(() => VisitAsync(World.ServicesOf("east")));
     }
 
     [Fact]

@@ -127,7 +127,6 @@ public sealed class RuleTests : ProviderTests
             $"relay {Frame.Version} {string.Join(' ', Enum.GetValues<FrameKind>()[..7])} {Convert.ToHexString(header)}",
             Convert.ToHexString(serializer.SerializeToArray(new ClientRequest { Call = call, Timeout = TimeSpan.FromSeconds(30) })),
             Line(keys.Owner(Given.Ada), Claim.ReservedFor("us")),
-            Line<string[]>(keys.AdoptedTypes, ["cart"]),
             Line(keys.SiloStatus("7"), new SiloReport(12, 3, null)
             {
                 Classes = new(["cart"], ["near"], ["cart"], new Dictionary<string, ushort> { ["Shop.ICart"] = 2 }),
@@ -154,13 +153,21 @@ public sealed class RuleTests : ProviderTests
 
         Assert.Equal(File.ReadAllLines(file), lines);
 
-        // Release 0.4.0 wrote the same without the optional fields.
+        // Release 0.4.0 stored the same without the optional fields.
         var earlier = File.ReadAllLines(file.Replace("-extended.txt", ".txt"));
         Assert.Equal(earlier[..5], lines[..5]);
-        var earlierCall = serializer.Deserialize<ClientRequest>(Convert.FromHexString(earlier[5]))!.Call;
-        Assert.True(earlierCall is { Version: 0, Successor: null, Cluster: null, Step: CacheStep.None, Context: [{ Key: "user" }] });
 
         static string Line<T>(string key, T value) => $"{key} {Encoding.UTF8.GetString(StoredValue.OfJson(value))}";
+    }
+
+    [Theory]
+    [InlineData("multidc.global", true)]
+    [InlineData("multidc.global.2", true)]
+    [InlineData("other", false)]
+    public void Both_marks_of_the_previous_release_make_a_class_global(string property, bool isGlobal)
+    {
+        var properties = System.Collections.Immutable.ImmutableDictionary.Create<string, string>(StringComparer.Ordinal).Add(property, "1");
+        Assert.Equal(isGlobal, OrleansProviders.GlobalGrains.GlobalTypes.IsGlobal(new(properties)));
     }
 
     private string ProblemsOf(bool allowUnfenced)

@@ -24,16 +24,10 @@ public abstract class VisitGrainBase : Grain, IVisitGrain
 /// <summary>Makes grain classes in projects of any name. Only the silos to which a test deploys such a class have it.</summary>
 internal static class ShopGrains
 {
-    public static Type Define(string project, string grainType, bool hasImplicitSubscription = false)
+    public static Type Define(string project, string grainType)
     {
         var module = AssemblyBuilder.DefineDynamicAssembly(new(project), AssemblyBuilderAccess.Run).DefineDynamicModule(project);
-        var type = module.DefineType($"{project}.{grainType}Grain", TypeAttributes.Public, typeof(VisitGrainBase));
-        if (hasImplicitSubscription)
-        {
-            type.SetCustomAttribute(new(typeof(ImplicitStreamSubscriptionAttribute).GetConstructor(Type.EmptyTypes)!, []));
-        }
-
-        return type.CreateType();
+        return module.DefineType($"{project}.{grainType}Grain", TypeAttributes.Public, typeof(VisitGrainBase)).CreateType();
     }
 
     public static ISiloBuilder Deploy(this ISiloBuilder silo, Type grainClass) => silo

@@ -28,7 +28,7 @@ public sealed class EventTypeTests(UnstartedHosts hosts) : IClassFixture<Unstart
     private Serializer Serializer => hosts.Default.GetRequiredService<Serializer>();
 
     [Fact]
-    public void Payloads_are_those_of_the_golden_file_and_release_0_5_0_reads_and_writes_them_as_objects()
+    public void Payloads_are_those_of_the_golden_file_and_those_that_release_0_5_0_stored_are_read()
     {
         var own = Codec.Encode([Order])[0].Payload;
         var other = Codec.Encode<EvolvingOrder>([Rush])[0].Payload;

@@ -38,7 +38,6 @@ public sealed class KeyKindTests
         ("CopyMark", Application.CopyMark(Grain, "cart"), OrleansKeyKind.CopyMark),
         ("ReminderCopyMark", Application.ReminderCopyMark(Grain, "bill"), OrleansKeyKind.CopyMark),
         ("GlobalSettings", Application.GlobalSettings, OrleansKeyKind.Ordinary),
-        ("AdoptedTypes", Application.AdoptedTypes, OrleansKeyKind.Ordinary),
         ("ScanRequest", Streams.ScanRequest, OrleansKeyKind.Ordinary),
         ("LastSearch", Application.LastSearch, OrleansKeyKind.Owned),
         ("OpenUpload", ApplicationKeys.OpenUpload(Parts), OrleansKeyKind.Owned),

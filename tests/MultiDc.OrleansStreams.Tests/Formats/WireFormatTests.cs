@@ -35,10 +35,6 @@ public sealed class WireFormatTests(UnstartedHosts hosts) : IClassFixture<Unstar
         ];
 
         Golden.Check("messages-2.txt", [.. messages.Select(one => Golden.TextOf(serializer.SerializeToArray(one)))]);
-
-        // Release 0.5.0 wrote these, without the members that the last four messages set.
-        var released = Golden.Read("messages-1.txt").Select(one => serializer.Deserialize<object>(one));
-        Assert.All(messages[..^4].Zip(released), static pair => Assert.Equivalent(pair.First, pair.Second, strict: true));
         Assert.All(messages, one => Assert.Equivalent(one, serializer.Deserialize<object>(serializer.SerializeToArray(one)), strict: true));
     }
 

@@ -34,7 +34,7 @@ internal sealed record GrainRunPlan
     /// <inheritdoc cref="ModelWorld.ReplicaLag"/>
     public TimeSpan ReplicaLag { get; init; }
 
-    /// <summary>The clusters from this number on do not monitor their links, like those of release 0.5.0.</summary>
+    /// <summary>The clusters from this number on do not monitor their links, as with AvoidUnreachableSilos off.</summary>
     public int MonitoringClusters { get; init; }
 
     /// <summary>If set, the run has this one long fault instead of random ones. See <see cref="PartitionRun"/>.</summary>

@@ -5,7 +5,7 @@ internal enum CacheStep : byte
 {
     None = 0,
 
-    /// <summary>The caller wants to cache the result. An owner of release 0.5.0 answers as it does any call.</summary>
+    /// <summary>The caller wants to cache the result.</summary>
     Read = 1,
 
     /// <summary>The caller asks to extend its permit. There is no request.</summary>

@@ -22,7 +22,7 @@ internal static class SwitchRounds
                 progress = new(view.Revision, 0, 0);
             }
 
-            // A silo of release 0.4.0 confirms without rounds, as does one whose lease began during the switch.
+            // A silo whose lease began during the switch confirms without rounds.
             if (progress.Round < own.Round && view.AnswerOf(other) is null)
             {
                 return Duty.None;

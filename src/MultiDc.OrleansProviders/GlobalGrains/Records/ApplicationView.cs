@@ -50,7 +50,7 @@ internal sealed class ApplicationView(
 
     public bool HasAllReports => Silos.Keys.All(statuses.ContainsKey);
 
-    /// <summary>False while a silo does not monitor its links. One of release 0.5.0 would still send grains to a withdrawn home.</summary>
+    /// <summary>False while a silo does not monitor its links. It would still send grains to a withdrawn home.</summary>
     public bool AllowsWithdrawals { get; } = silos.All(silo => statuses.GetValueOrDefault(silo.Id) is not { Links: null });
 
     public static ApplicationView Of(ApplicationKeys keys, IReadOnlyList<KeyValueEntry> records, IReadOnlyList<KeyValueEntry> locks)
@@ -74,7 +74,7 @@ internal sealed class ApplicationView(
 
     public bool IsOpen(string cluster) => Clusters.Contains(cluster) && !settings.Drained.Contains(cluster);
 
-    /// <summary>Null until the silo has reported, and for a silo of release 0.4.0.</summary>
+    /// <summary>Null until the silo has reported.</summary>
     public SiloClasses? ClassesOf(SiloRecord silo) => statuses.GetValueOrDefault(silo.Id)?.Classes;
 
     /// <summary>The silos that have a type as global, or may have it, by cluster.</summary>

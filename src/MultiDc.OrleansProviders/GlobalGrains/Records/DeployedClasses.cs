@@ -17,12 +17,6 @@ internal static class DeployedClasses
             yield return $"{one.Description}, so a grain can have two activations. Run 'multidc grains off' for this type, "
                 + "deploy the same setting to all silos, and then run 'multidc grains on'.";
         }
-
-        if (AllOf(view).SelectMany(static one => one.Skipped).Intersect(view.Settings.Off).ToArray() is [_, ..] waiting)
-        {
-            yield return $"Each cluster still has its own activations of {List(waiting)}. To make them global, upgrade all silos and "
-                + "Orleans clients to MultiDc 0.5.0 or later, and then run 'multidc grains on'.";
-        }
     }
 
     /// <summary>Those warnings, and the ones that silos report about themselves.</summary>
@@ -64,11 +58,9 @@ internal static class DeployedClasses
             }
         }
 
-        // A silo of release 0.4.0 reports no classes, but it is known which ones it skips.
-        string[] skipped = [.. AllOf(view).SelectMany(static one => one.Skipped).Distinct()];
         foreach (var silo in reporting)
         {
-            foreach (var type in view.ClassesOf(silo)?.Cluster ?? skipped)
+            foreach (var type in view.ClassesOf(silo)?.Cluster ?? [])
             {
                 if (globalIn.Remove(type, out var other))
                 {

@@ -16,7 +16,7 @@ internal sealed record SiloRecord(string Id, string Cluster, string Address, str
 /// <param name="Objection">Why the switch in these settings must not happen.</param>
 internal sealed record SiloReport(ulong Seen, int Grains, string? Objection)
 {
-    /// <summary>Null for a silo of release 0.4.0.</summary>
+    /// <summary>Null in a report that release 0.4.0 stored.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SiloClasses? Classes { get; init; }
 
@@ -26,11 +26,11 @@ internal sealed record SiloReport(ulong Seen, int Grains, string? Objection)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SwitchProgress? Switch { get; init; }
 
-    /// <summary>Null for a silo that does not monitor its links, such as one of release 0.5.0.</summary>
+    /// <summary>Null for a silo that does not monitor its links.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public LinkReport? Links { get; init; }
 
-    /// <summary>Null for a silo of release 0.5.0 or earlier.</summary>
+    /// <summary>Null in a report that release 0.5.0 or earlier stored.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SiloPlace? Place { get; init; }
 }
@@ -41,7 +41,7 @@ internal sealed record SiloPlace(string Cluster, string Datacenter);
 /// <summary>The application's grain types that are deployed to a silo.</summary>
 /// <param name="Global">The global types.</param>
 /// <param name="Cluster">The other types.</param>
-/// <param name="Skipped">The global types that release 0.4.0 did not make global. See <see cref="SkippedClasses"/>.</param>
+/// <param name="Skipped">Written empty and never used. Silos of 0.6.0 require the member.</param>
 /// <param name="Versions">The grain interfaces whose version is not zero.</param>
 internal sealed record SiloClasses(string[] Global, string[] Cluster, string[] Skipped, IReadOnlyDictionary<string, ushort> Versions)
 {
@@ -72,7 +72,7 @@ internal sealed record Claim(string Silo, Guid Activation)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool FollowsCallers { get; init; }
 
-    /// <summary>No lease has this id, so silos of release 0.4.0 see an ordinary void claim.</summary>
+    /// <summary>No lease has this id, so the claim is void.</summary>
     public static Claim ReservedFor(string cluster) => new("none", Guid.Empty) { Successor = cluster };
 }
 

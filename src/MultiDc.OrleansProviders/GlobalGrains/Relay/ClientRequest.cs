@@ -55,7 +55,7 @@ internal sealed class ClientRequest : RequestBase, IOutgoingGrainCallFilter
 
     public override bool IsCancellable => Call.Request.IsCancellable;
 
-    /// <summary>The mark is in the exception's data, because clients of release 0.4.0 would not know a new type.</summary>
+    /// <summary>The usual refusal of a relayed call, with a mark in its data that tells the client to call directly.</summary>
     public static UnauthorizedAccessException RefuseAsNotGlobal(GrainId target)
     {
         var refusal = CallReceiver.NotRelayed(target);

@@ -31,7 +31,7 @@ internal sealed class RelayedCall
     [Id(4)]
     public KeyValuePair<string, object>[] Context { get; init; } = [];
 
-    /// <summary>The caller's version of the interface. Zero if it has none, or if the caller has release 0.4.0.</summary>
+    /// <summary>The caller's version of the interface. Zero if it has none.</summary>
     [Id(5)]
     public ushort Version { get; init; }
 
@@ -43,7 +43,7 @@ internal sealed class RelayedCall
     [Id(7)]
     public string? Cluster { get; set; }
 
-    /// <summary>The lease id of the silo that has relayed the call. Null from release 0.5.0 and earlier.</summary>
+    /// <summary>The lease id of the silo that has relayed the call.</summary>
     [Id(8)]
     public string? Sender { get; set; }
 
