@@ -48,13 +48,14 @@ internal sealed class Comparison(IServiceProvider services, Action<string, strin
             }
 
             var bytes = content.ToArray();
-            if (Matches(copy, bytes))
+            var stored = await StateStore.ReadAsync(connection.Keyspace, key, ReadLevel.Linearizable, cancellationToken);
+            if (stored?.ETag.Revision != copy.ModifyRevision.Value)
             {
-                Interlocked.Increment(ref equal);
+                Interlocked.Increment(ref changed);
             }
-            else if ((await source.ReadAllFormsAsync(state, grain, cancellationToken)).Any(form => Matches(copy, form)))
+            else if (stored.Content.Span.SequenceEqual(bytes) || serializer.AreEqual(state.Stored, content, new(stored.Content)))
             {
-                // Another release made this copy, or the format has been changed since.
+                // The bytes differ if the copy was made in another format.
                 Interlocked.Increment(ref equal);
             }
             else if ((await source.ReadAsync(state, grain, cancellationToken))?.ToArray().SequenceEqual(bytes) == false)
@@ -92,9 +93,6 @@ internal sealed class Comparison(IServiceProvider services, Action<string, strin
             fail(what, DescribeDifference(key, mark));
         }
     }
-
-    private static bool Matches(KeyValueEntry copy, byte[] content) =>
-        LargeState.In(copy)?.Matches(content) ?? StoredValue.ContentOf(copy).Span.SequenceEqual(content);
 
     private static string DescribeDifference(string key, string mark) =>
         $"The former provider has changed it since its copy. Stop its silos, delete '{key}' and '{mark}', and try again.";

@@ -40,18 +40,6 @@ internal sealed class FormerStorage(IServiceProvider services, IGrainStorage sou
         (Task<BinaryData?>)typeof(FormerStorage).GetMethod(nameof(ReadAsync), [typeof(string), typeof(GrainId), typeof(CancellationToken)])!
             .MakeGenericMethod(state.Stored).Invoke(this, [state.Name, grainId, cancellationToken])!;
 
-    /// <summary>The bytes that another release, or another format, may have produced when it copied a stored state.</summary>
-    public Task<IEnumerable<byte[]>> ReadAllFormsAsync(DeclaredState state, GrainId grainId, CancellationToken cancellationToken) =>
-        (Task<IEnumerable<byte[]>>)typeof(FormerStorage).GetMethod(nameof(ReadFormsAsync))!
-            .MakeGenericMethod(state.Stored).Invoke(this, [state.Name, grainId, cancellationToken])!;
-
-    public async Task<IEnumerable<byte[]>> ReadFormsAsync<T>(string stateName, GrainId grainId, CancellationToken cancellationToken)
-    {
-        var stored = new GrainState<T>(New<T>());
-        await source.ReadStateAsync(stateName, grainId, stored, cancellationToken);
-        return serializer.AllFormsOf(stored.State);
-    }
-
     // Some providers never set RecordExists. An ETag alone proves nothing, because Orleans' own providers keep one for a cleared state.
     private async Task<bool> IsStoredAsync<T>(string stateName, GrainId grainId, GrainState<T> first, CancellationToken cancellationToken)
     {

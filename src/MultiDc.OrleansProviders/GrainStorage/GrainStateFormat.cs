@@ -8,7 +8,6 @@ public enum GrainStateFormat
 
     /// <summary>
     /// Orleans' binary format, which is smaller and faster. A state that it cannot preserve is written as for <see cref="Json"/>.
-    /// Releases before 0.6.0 cannot read it.
     /// </summary>
     Binary,
 }

@@ -6,8 +6,8 @@ using MultiDc.OrleansProviders.Shared;
 namespace MultiDc.OrleansProviders.GrainStorage;
 
 /// <summary>
-/// What the key of a state holds if the state does not fit into one value. This is format 2, which release 0.3.0 refuses to read. It names
-/// no revision, because a restore changes those.
+/// What the key of a state holds if the state does not fit into one value. This is format 2. It names no revision, because a restore
+/// changes those.
 /// </summary>
 /// <param name="Id">Names the parts. Each write has a new one, so a part never changes.</param>
 /// <param name="Bytes">The size of the state.</param>

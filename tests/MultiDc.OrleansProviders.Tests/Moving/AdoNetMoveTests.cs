@@ -57,7 +57,7 @@ public sealed class AdoNetMoveTests
         Assert.Contains(
             $"{voucher.State!.Code}", await store.Client.Keyspace("default").GetStringAsync($"default/state/{{{Vouching}}}/state"));
 
-        // A copy in the format of release 0.4.0 is equal, too.
+        // A copy that release 0.4.0 stored, in format 1, is equal, too.
         var (keyspace, mark) = (store.Client.Keyspace("default"), $"default/copied/{{{Vouching}}}/state");
         byte[] older = [.. "1:"u8, .. app.Services.GetRequiredService<Orleans.Storage.IGrainStorageSerializer>()
             .Serialize(voucher.State).ToArray()];

@@ -42,11 +42,11 @@ public sealed class BinaryFormatTests : StoredStateTests
     }
 
     [Fact]
-    public async Task An_older_release_fails_instead_of_reading_an_empty_state()
+    public async Task Orleans_serializer_fails_instead_of_reading_an_empty_state()
     {
         await RoundTripAsync(Binary, Preferences.Changed());
         var stored = new BinaryData(await StoredBytesAsync());
-        Assert.Throws<JsonReaderException>(() => Older.Deserialize<Preferences>(stored));
+        Assert.Throws<JsonReaderException>(() => OfOrleans.Deserialize<Preferences>(stored));
     }
 
     [Fact]

@@ -23,8 +23,15 @@ public sealed class ExactCopyTests : StoredStateTests
     {
         await RoundTripAsync(Json, Sample.Create());
         Assert.Equal(Golden("state-json-3.txt"), await StoredAsync());
+    }
 
-        await StoreAsync(Golden("state-json-3.txt"));
+    [Theory]
+    [Trait("Check", "true")]
+    [InlineData("state-json-3.txt")]
+    [InlineData("state-json-3-after-json.txt")]
+    public async Task A_copy_is_read_alone_and_after_the_JSON_that_release_0_6_0_stored(string file)
+    {
+        await StoreAsync(Golden(file));
         var read = await ReadAsync<Sample>(Json);
         Assert.Equal([1, 2], read.Bytes.ToArray());
         Assert.Equal(("*/\uD83D", Guid.AllBitsSet, 2, true), (read.Text, (Guid)read.Boxed!, read.Visit(), read.Names.Contains("ADA")));
@@ -99,11 +106,11 @@ public sealed class ExactCopyTests : StoredStateTests
     }
 
     [Fact]
-    public async Task An_older_release_fails_if_there_is_only_the_exact_copy()
+    public async Task Orleans_serializer_fails_instead_of_reading_an_empty_state()
     {
         Assert.Equal("a", (await RoundTripAsync(Json, new Dictionary<string, string> { ["$ref"] = "a", ["b"] = "c" }))["$ref"]);
         var stored = new BinaryData(await StoredBytesAsync());
-        Assert.Throws<JsonReaderException>(() => Older.Deserialize<Dictionary<string, string>>(stored));
+        Assert.Throws<JsonReaderException>(() => OfOrleans.Deserialize<Dictionary<string, string>>(stored));
     }
 
     [Fact]

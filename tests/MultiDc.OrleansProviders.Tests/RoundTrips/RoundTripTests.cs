@@ -27,7 +27,7 @@ public sealed class RoundTripTests : ProviderTests
         .AddMultiDcGrainStorageAsDefault(static options => options.CopyFrom = "former")
         .Services.AddKeyedSingleton<IGrainStorage>("former", former));
 
-    // Release 0.4.0 reads and writes with this serializer.
+    // Release 0.4.0 stored format 1 with this serializer.
     private IGrainStorageSerializer Older => services.GetRequiredService<IGrainStorageSerializer>();
 
     private string Key => $"default/state/{{cart/ada}}/{writes}";
@@ -65,7 +65,7 @@ public sealed class RoundTripTests : ProviderTests
     }
 
     [Fact]
-    public async Task A_state_of_an_older_release_reads_as_it_did()
+    public async Task A_state_in_format_1_reads_as_it_did()
     {
         var content = Older.Serialize(new Preferences { Name = "Ada" });
         await Keyspace.PutAsync(Key, $"1:{content}");
@@ -73,11 +73,10 @@ public sealed class RoundTripTests : ProviderTests
     }
 
     [Fact]
-    public async Task Defaults_of_structs_and_converted_members_read_back_and_do_not_fail_older_silos()
+    public async Task Defaults_of_structs_and_converted_members_read_back()
     {
         var state = new Converted { Address = null, Size = default, Inner = new(null, default) };
         Assert.Equal(state, await RoundTripAsync(state));
-        Assert.Equal(state.Inner, Older.Deserialize<Converted>(await StoredAsync())!.Inner);
     }
 
     [Fact]
@@ -103,13 +102,12 @@ public sealed class RoundTripTests : ProviderTests
     }
 
     [Fact]
-    public async Task A_private_field_with_an_id_is_stored_where_older_silos_ignore_it()
+    public async Task A_private_field_with_an_id_is_stored_under_the_name_of_its_class()
     {
         var secretive = new Secretive();
         secretive.Add();
         Assert.Equal(2, (await RoundTripAsync(secretive)).Add());
         Assert.EndsWith("\"Secretive.count\":1}", $"{await StoredAsync()}", StringComparison.Ordinal);
-        Assert.Equal(1, Older.Deserialize<Secretive>(await StoredAsync())!.Add());
     }
 
     [Fact]
@@ -225,14 +223,7 @@ public sealed class RoundTripTests : ProviderTests
     {
         for (var i = 0; i < 5; i++)
         {
-            var state = (T)Generated.Value(typeof(T), random);
-            await CheckAsync(state);
-
-            // Orleans' serializer would change static initial values.
-            if (!$"{typeof(T)}".Contains("Statics", StringComparison.Ordinal))
-            {
-                AssertSame(Older.Deserialize<T>(Older.Serialize(state)), Older.Deserialize<T>(await StoredAsync()));
-            }
+            await CheckAsync((T)Generated.Value(typeof(T), random));
         }
     }
 

@@ -38,7 +38,7 @@ public sealed class SharedValueTests : ProviderTests
     }
 
     [Fact]
-    public async Task The_older_format_is_not_used_if_reading_it_would_append_to_a_static_list()
+    public async Task A_static_list_is_not_changed_if_a_setter_rejects_zero()
     {
         defaults = ["default"];
         Assert.Equal(["default"], (await RoundTripAsync(new NonZero())).Tags);
@@ -66,7 +66,7 @@ public sealed class SharedValueTests : ProviderTests
     }
 
     [Fact]
-    public Task The_older_format_is_used_if_reading_it_replaces_the_static_list() =>
+    public Task A_static_list_that_a_read_replaces_is_not_changed() =>
         CheckAsync(static () => new Replaced { Tags = ["own"] }, static read => read.Tags);
 
     private async Task CheckAsync<T>(Func<T> create, Func<T, IEnumerable<string>> tagsOf)

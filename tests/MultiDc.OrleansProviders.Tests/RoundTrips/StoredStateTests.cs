@@ -19,8 +19,8 @@ public abstract class StoredStateTests : ProviderTests
 
     protected IServiceProvider Strict => field ??= SiloWith(static options => options.StrictStateChecks = true);
 
-    /// <summary>Release 0.4.0 reads and writes with this serializer.</summary>
-    protected IGrainStorageSerializer Older => Json.GetRequiredService<IGrainStorageSerializer>();
+    /// <summary>Orleans' own JSON serializer, which an application may use to read the stored bytes.</summary>
+    protected IGrainStorageSerializer OfOrleans => Json.GetRequiredService<IGrainStorageSerializer>();
 
     protected static async Task<T> ReadAsync<T>(IServiceProvider silo)
     {

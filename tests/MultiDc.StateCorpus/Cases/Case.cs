@@ -13,7 +13,7 @@ internal abstract class Case(string name)
     /// <summary>True if the binary format must accept the object.</summary>
     public bool IsRequiredInBinary { get; set; }
 
-    /// <summary>True if a put must accept the object, although earlier releases refused it.</summary>
+    /// <summary>True if a put must accept the object.</summary>
     public bool IsRequiredAsValue { get; set; }
 
     /// <summary>True if the observation includes a harmless difference. It must still be no worse than in any release.</summary>
@@ -22,7 +22,10 @@ internal abstract class Case(string name)
     /// <summary>True if the observation includes something that the manual says a typed value does not keep.</summary>
     public bool MayDifferAsValue { get; set; }
 
-    /// <summary>True if the case measures the cost of a write. Earlier releases do not run it.</summary>
+    /// <summary>The formats in which the previous release cannot read the object, as the changelog says.</summary>
+    public StoredAs[] CannotDowngradeIn { get; set; } = [];
+
+    /// <summary>True if the case measures the cost of a write. It is not frozen.</summary>
     public bool IsLarge { get; set; }
 
     public string? SmallerCase { get; set; }

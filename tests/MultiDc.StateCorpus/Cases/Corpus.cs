@@ -21,6 +21,7 @@ internal sealed class Corpus
         PlainClassCases.AddTo(corpus);
         IdiomCases.AddTo(corpus);
         OrleansCases.AddTo(corpus);
+        MultiDcCases.AddTo(corpus);
         ProtobufCases.AddTo(corpus);
         NodaTimeCases.AddTo(corpus);
         FSharpCases.AddTo(corpus);

@@ -1,5 +1,4 @@
 using System.Reflection;
-using System.Runtime.CompilerServices;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using MultiDc.Client;
@@ -64,15 +63,11 @@ internal sealed class Application
     private static bool IsForeign(Type type) =>
         type.Namespace?.Split('.') is [.., "Plain" or "Messages"] or ["Google" or "NodaTime", ..] or ["Microsoft", "FSharp", ..];
 
-    // This is a separate method because earlier releases lack the property.
-    [MethodImpl(MethodImplOptions.NoInlining)]
-    private static void UseBinaryFormat(MultiDcStorageOptions options) => options.StateFormat = GrainStateFormat.Binary;
-
     private void Configure(MultiDcStorageOptions options)
     {
         if (setup.Format == StoredAs.Binary)
         {
-            UseBinaryFormat(options);
+            options.StateFormat = GrainStateFormat.Binary;
         }
     }
 }

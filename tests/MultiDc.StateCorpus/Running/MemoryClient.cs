@@ -5,7 +5,7 @@ using MultiDc.Grains;
 
 namespace MultiDc.StateCorpus.Running;
 
-/// <summary>A client that keeps values in memory and ignores conditions. As a proxy, it fits the interface of every release.</summary>
+/// <summary>A client that keeps values in memory and ignores conditions.</summary>
 public class MemoryClient : DispatchProxy
 {
     private static readonly Revision First = new(1);

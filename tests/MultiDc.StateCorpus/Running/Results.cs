@@ -1,10 +1,12 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 
 namespace MultiDc.StateCorpus.Running;
 
 /// <summary>A version of the libraries in one setup.</summary>
 internal sealed record Party(string Version, Setup Setup)
 {
+    [JsonIgnore]
     public bool IsToday => Version == RunOptions.Today;
 
     public override string ToString() => $"{Version} {Setup.Name}";

@@ -8,7 +8,11 @@ internal sealed class RunOptions
 {
     public const string Today = "today";
 
-    public string Releases { get; set; } = "";
+    /// <summary>The folder with the frozen files of the releases.</summary>
+    public string Frozen { get; set; } = Path.Combine(AppContext.BaseDirectory, "Frozen");
+
+    /// <summary>The folder of this program as it was built against the previous release.</summary>
+    public string? Previous { get; set; }
 
     public string Cases { get; set; } = ".";
 
@@ -21,6 +25,9 @@ internal sealed class RunOptions
 
     /// <summary>The version of the libraries that a worker must have loaded.</summary>
     public string Version { get; set; } = Today;
+
+    /// <summary>The version whose data the worker of a release reads.</summary>
+    public string Writer { get; set; } = Today;
 
     public List<Case> SelectCases() => [.. Corpus.Create().Where(one => Regex.IsMatch(one.Name, Cases))];
 

@@ -1,7 +1,11 @@
+using System.Text.Json.Serialization;
+
 namespace MultiDc.StateCorpus.Running;
 
+[JsonConverter(typeof(JsonStringEnumConverter))]
 internal enum SiloTypes { Default, AddJsonSerializer, AllowAllTypes }
 
+[JsonConverter(typeof(JsonStringEnumConverter))]
 internal enum StoredAs { Json, Binary, Value }
 
 /// <summary>How an application configures Orleans' serializer, and how it stores its objects.</summary>
@@ -14,6 +18,7 @@ internal sealed record Setup(StoredAs Format, SiloTypes Types)
         new(StoredAs.Value, SiloTypes.Default),
     ];
 
+    [JsonIgnore]
     public string Name => $"{Format}-{Types}";
 
     public bool CanRead(Setup writer) => Types == writer.Types && (Format == StoredAs.Value) == (writer.Format == StoredAs.Value);

@@ -9,8 +9,7 @@ internal sealed class Worker(RunOptions options)
 {
     private readonly List<Case> cases = [.. options.SelectCases().Where(one => !one.IsLarge || options.Version == RunOptions.Today)];
 
-    private IEnumerable<Party> Parties => options.SelectSetups().Select(setup => new Party(options.Version, setup))
-        .Where(static party => party.IsToday || party.Setup.Format != StoredAs.Binary);
+    private IEnumerable<Party> Parties => options.SelectSetups().Select(setup => new Party(options.Version, setup));
 
     public async Task WriteAsync()
     {
@@ -52,8 +51,9 @@ internal sealed class Worker(RunOptions options)
         Results.Save(options.Folder, options.Version, results);
     }
 
-    private static bool MustRead(Party reader, Party writer) =>
-        reader.IsToday ? reader.Setup.CanRead(writer.Setup) : writer == reader || writer == reader with { Version = RunOptions.Today };
+    // A release reads its own data when it is frozen, and today's data in a check.
+    private bool MustRead(Party reader, Party writer) =>
+        reader.IsToday ? reader.Setup.CanRead(writer.Setup) : writer == reader with { Version = options.Writer };
 
     private static async Task<Written> WriteAsync(Application application, Party writer, Case one)
     {

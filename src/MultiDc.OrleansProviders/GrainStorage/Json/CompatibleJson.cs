@@ -10,22 +10,22 @@ using Orleans.Storage;
 namespace MultiDc.OrleansProviders.GrainStorage.Json;
 
 /// <summary>
-/// The JSON that all releases can read. Format 1 is that of Orleans' default serializer, which omits null, zero and false, and appends to
-/// initial collections. In format 2, stored values override initial values.
+/// Ordinary JSON. Format 1 is that of Orleans' default serializer, which omits null, zero and false, and appends to initial collections.
+/// Release 0.4.0 and earlier stored it. In format 2, stored values override initial values.
 /// </summary>
 internal sealed class CompatibleJson
 {
-    // Marks format 2. JSON parsers skip it, so older silos can read both formats.
+    // Marks format 2. JSON parsers skip it.
     private const byte CompleteMark = (byte)' ';
 
     private static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false);
 
     private readonly TypeShapes shapes;
     private readonly StateTypes types;
-    private readonly Readers reading;
-
-    // In the order of preference. The later ones let release 0.5.0 read each state as well as if it had written it.
-    private readonly Form[] forms;
+    private readonly JsonSerializerSettings writing;
+    private readonly JsonSerializerSettings writingHidden;
+    private readonly JsonSerializerSettings reading;
+    private readonly JsonSerializerSettings readingWithoutCallbacks;
 
     public CompatibleJson(TypeShapes shapes, StateTypes types)
     {
@@ -36,29 +36,11 @@ internal sealed class CompatibleJson
         {
             DefaultValueHandling = DefaultValueHandling.Include,
             NullValueHandling = NullValueHandling.Include,
-            ContractResolver = new WritingResolver(settings, includesHidden: false, probesSetters: false),
         };
-        reading = new(
-            new(complete) { ContractResolver = new ReadingResolver(settings, runsCallbacks: true) },
-            new(complete) { ContractResolver = new ReadingResolver(settings, runsCallbacks: false) });
-        var writingOlder = new JsonSerializerSettings(settings)
-        {
-            ContractResolver = JsonConvert.DefaultSettings?.Invoke().ContractResolver ?? new NonBlockingResolver(),
-        };
-        var checkingOlder = new Readers(
-            new(settings) { ContractResolver = new OlderReadingResolver(runsCallbacks: true) },
-            new(settings) { ContractResolver = new OlderReadingResolver(runsCallbacks: false) });
-        forms =
-        [
-            new(Writing(includesHidden: false, probesSetters: true), reading, static _ => true),
-            new(complete, reading, static best => !best.IsUsable || best.Differences.Exists(static one => one.Cause == Cause.Value)),
-            new(new(complete) { NullValueHandling = NullValueHandling.Ignore }, reading, static best => best.Content is null),
-            new(writingOlder, checkingOlder, static best => !best.HasNothing(Severity.Loss)),
-            new(Writing(includesHidden: true, probesSetters: false), reading, LacksHiddenMember),
-        ];
-
-        JsonSerializerSettings Writing(bool includesHidden, bool probesSetters) =>
-            new(complete) { ContractResolver = new WritingResolver(settings, includesHidden, probesSetters) };
+        writing = new(complete) { ContractResolver = new WritingResolver(settings, includesHidden: false, probesSetters: true) };
+        writingHidden = new(complete) { ContractResolver = new WritingResolver(settings, includesHidden: true, probesSetters: false) };
+        reading = new(complete) { ContractResolver = new ReadingResolver(settings, runsCallbacks: true) };
+        readingWithoutCallbacks = new(complete) { ContractResolver = new ReadingResolver(settings, runsCallbacks: false) };
     }
 
     /// <summary>True if the serializer is Orleans' default, and the application has not changed how it treats members.</summary>
@@ -83,26 +65,21 @@ internal sealed class CompatibleJson
     public static JsonSerializerSettings Adapt(JsonSerializerSettings settings) =>
         new(settings) { Converters = [.. JsonSerializer.CreateDefault(settings).Converters.Select(Corrected)] };
 
-    /// <summary>The form from which the state reads back best.</summary>
+    /// <summary>Writes format 2. It includes the non-public members with <c>[Id]</c> only if the state then reads back better.</summary>
     public Attempt Write(object? state, Type type)
     {
-        var best = new Attempt(null, []);
-        foreach (var form in forms)
+        var visible = Write(state, type, includesHidden: false);
+        if (!LacksHiddenMember(visible))
         {
-            if (form.MayImprove(best) && TrySerialize(state, type, form) is { } content && !content.AsSpan().SequenceEqual(best.Content)
-                && Check(state, type, form, content) is var attempt && attempt.IsBetterThan(best))
-            {
-                best = attempt;
-            }
+            return visible;
         }
 
-        return best;
+        var withHidden = Write(state, type, includesHidden: true);
+        return withHidden.IsBetterThan(visible) ? withHidden : visible;
     }
 
     public object? Read(ReadOnlyMemory<byte> content, Type type) =>
-        Read(content, type, content.Span is [CompleteMark, ..] ? reading.Normal : shapes.Settings);
-
-    public IEnumerable<byte[]?> AllFormsOf(object? state, Type type) => forms.Select(form => TrySerialize(state, type, form));
+        Read(content, type, content.Span is [CompleteMark, ..] ? reading : shapes.Settings);
 
     private static JsonConverter Corrected(JsonConverter converter) => converter switch
     {
@@ -112,28 +89,19 @@ internal sealed class CompatibleJson
         _ => converter,
     };
 
-    private static bool LacksHiddenMember(Attempt best) =>
-        best.Content is null || best.Differences.Exists(static one => one.Path.Members.Any(IsHidden));
+    private static bool LacksHiddenMember(Attempt attempt) =>
+        attempt.Content is null || attempt.Differences.Exists(static one => one.Path.Members.Any(IsHidden));
 
     private static bool IsHidden(StateMember member) => member is { Property: null, Role: MemberRole.Data };
 
-    // If no form works, the exact copy either succeeds or reports the member and the reason.
-    private byte[]? TrySerialize(object? state, Type type, Form form) => (byte[]?)Contracts.TryGet(() =>
+    private Attempt Write(object? state, Type type, bool includesHidden)
     {
-        using var stream = new MemoryStream();
-        stream.WriteByte(CompleteMark);
-        using (var writer = new DepthLimitedWriter(new StreamWriter(stream, Utf8, bufferSize: 256, leaveOpen: true), form.Writing.MaxDepth))
+        // If ordinary JSON fails, the exact copy either succeeds or reports the member and the reason.
+        if (Contracts.TryGet(() => Serialize(state, type, includesHidden ? writingHidden : writing)) is not byte[] content)
         {
-            JsonSerializer.CreateDefault(form.Writing).Serialize(writer, state, type);
+            return new(null, []);
         }
 
-        var bytes = stream.GetBuffer().AsSpan(0, (int)stream.Length);
-        var isMarked = form.Reading == reading && bytes is [_, (byte)'{' or (byte)'[', ..];
-        return (isMarked ? bytes : bytes[1..]).ToArray();
-    });
-
-    private Attempt Check(object? state, Type type, Form form, byte[] content)
-    {
         var attempt = new Attempt(content, []);
         if (attempt.IsTooLarge)
         {
@@ -141,9 +109,25 @@ internal sealed class CompatibleJson
         }
 
         var differences = (List<Difference>?)Contracts.TryGet(() => ReadBack.Check(
-            shapes, state, callbacks => Read(content, type, callbacks ? form.Reading.Normal : form.Reading.WithoutCallbacks),
-            member => form == forms[^1] && IsHidden(member)));
+            shapes, state, callbacks => Read(content, type, callbacks ? reading : readingWithoutCallbacks),
+            member => includesHidden && IsHidden(member)));
         return differences is null ? new(null, []) : new(content, differences);
+    }
+
+    private byte[] Serialize(object? state, Type type, JsonSerializerSettings settings)
+    {
+        using var stream = new MemoryStream();
+        stream.WriteByte(CompleteMark);
+        using (var writer = new DepthLimitedWriter(new StreamWriter(stream, Utf8, bufferSize: 256, leaveOpen: true), settings.MaxDepth))
+        {
+            var serializer = JsonSerializer.CreateDefault(settings);
+            serializer.SerializationBinder = types.BinderFor(type);
+            serializer.Serialize(writer, state, type);
+        }
+
+        var bytes = stream.GetBuffer().AsSpan(0, (int)stream.Length);
+        var isMarked = bytes is [_, (byte)'{' or (byte)'[', ..];
+        return (isMarked ? bytes : bytes[1..]).ToArray();
     }
 
     private object? Read(ReadOnlyMemory<byte> content, Type type, JsonSerializerSettings settings)
@@ -162,8 +146,4 @@ internal sealed class CompatibleJson
             SharedValues.Forget();
         }
     }
-
-    private sealed record Readers(JsonSerializerSettings Normal, JsonSerializerSettings WithoutCallbacks);
-
-    private sealed record Form(JsonSerializerSettings Writing, Readers Reading, Predicate<Attempt> MayImprove);
 }

@@ -18,7 +18,7 @@ internal static class HiddenMembers
 
     public static bool IsState(MemberInfo member) => HasId(member) && !IsIgnored(member) && !IsBehindIgnoredProperty(member);
 
-    /// <summary>Appends them to a contract. They come last, so that an object is first written where older silos read it.</summary>
+    /// <summary>Appends them to a contract. They come last, so that an object is first written under its visible member.</summary>
     public static void AddTo(JsonObjectContract contract)
     {
         var visible = contract.Properties.Select(static one => one.UnderlyingName).ToHashSet();

@@ -33,7 +33,7 @@ internal sealed class WritingResolver(JsonSerializerSettings settings, bool incl
                 property.DefaultValueHandling ??= DefaultValueHandling.Ignore;
             }
 
-            // Older silos would pass this null to the converter, which may throw.
+            // A converter may throw when it reads null, and an omitted argument is null too.
             if (isConverted && Contracts.NeedsArguments(contract))
             {
                 property.NullValueHandling ??= NullValueHandling.Ignore;

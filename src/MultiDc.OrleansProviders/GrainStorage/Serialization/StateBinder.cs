@@ -18,7 +18,7 @@ internal sealed class StateBinder(StateTypes types, Type state) : ISerialization
     private readonly HashSet<Type> declaring = [state];
 
     public void BindToName(Type serializedType, out string? assemblyName, out string? typeName) =>
-        types.Configured.BindToName(serializedType, out assemblyName, out typeName);
+        (assemblyName, typeName) = (null, types.NameOf(serializedType));
 
     public Type BindToType(string? assemblyName, string typeName) => Require(types.Resolve(assemblyName, typeName));
 

@@ -13,14 +13,15 @@ using Orleans.Storage;
 namespace MultiDc.OrleansProviders.GrainStorage.Serialization;
 
 /// <summary>
-/// Chooses the format of each state by reading it back: binary if the application has asked for it, then the JSON that all releases read,
-/// and then an exact copy beside that JSON. It reads all of them, whatever the options say.
+/// Chooses the format of each state by reading it back: binary if the application has asked for it, then ordinary JSON, and then an exact
+/// copy. It reads all of them, whatever the options say.
 /// </summary>
 internal sealed class StateSerializer : IGrainStorageSerializer
 {
     private static readonly ConditionalWeakTable<MultiDcStorageOptions, StateSerializer> Instances = [];
 
     private readonly MultiDcStorageOptions options;
+    private readonly TypeShapes shapes;
     private readonly StateWarnings warnings;
     private readonly BinaryState binary;
     private readonly ExactJson exact;
@@ -32,7 +33,7 @@ internal sealed class StateSerializer : IGrainStorageSerializer
     {
         this.options = options;
         var settings = services.GetRequiredService<IOptions<OrleansJsonSerializerOptions>>().Value.JsonSerializerSettings;
-        var shapes = new TypeShapes(CompatibleJson.Adapt(settings), services.GetService<IServiceProviderIsService>());
+        shapes = new(CompatibleJson.Adapt(settings), services.GetService<IServiceProviderIsService>());
         var types = new StateTypes(services, shapes);
         warnings = new(services.GetRequiredService<ILogger<StateWarnings>>());
         binary = new(services.GetRequiredService<Serializer>(), shapes);
@@ -84,21 +85,14 @@ internal sealed class StateSerializer : IGrainStorageSerializer
         return compatible is null ? Configured.Deserialize<T>(input) : (T?)compatible.Read(content, typeof(T));
     }
 
-    /// <summary>The bytes that another release, or this one with another format, may have stored for a state.</summary>
-    public IEnumerable<byte[]> AllFormsOf<T>(T state)
-    {
-        List<byte[]?> forms = [binary.Write(state).Content];
-        if (compatible is null)
-        {
-            forms.Add((byte[]?)Contracts.TryGet(() => Configured.Serialize(state).ToArray()));
-        }
-        else
-        {
-            forms.AddRange([WriteJson(compatible, state, typeof(T)).Content, .. compatible.AllFormsOf(state, typeof(T))]);
-        }
+    /// <inheritdoc cref="AreEqual{T}"/>
+    public bool AreEqual(Type state, BinaryData one, BinaryData other) =>
+        typeof(StateSerializer).GetMethod(nameof(AreEqual), [typeof(BinaryData), typeof(BinaryData)])!.MakeGenericMethod(state)
+            .CreateDelegate<Func<BinaryData, BinaryData, bool>>(this)(one, other);
 
-        return forms.OfType<byte[]>();
-    }
+    /// <summary>True if two stored states read back with the same data, whatever their formats.</summary>
+    public bool AreEqual<T>(BinaryData one, BinaryData other) =>
+        StateComparer.Compare(shapes, Deserialize<T>(one), Deserialize<T>(other)).TrueForAll(static found => !found.IsInStoredData);
 
     private Attempt WriteJson(CompatibleJson json, object? state, Type type)
     {
@@ -119,14 +113,8 @@ internal sealed class StateSerializer : IGrainStorageSerializer
             return copy;
         }
 
-        var both = copy with { Content = ExactFormat.Join(plain.Content, copy.Content) };
-        if (!both.IsTooLarge)
-        {
-            return both;
-        }
-
-        // Only one of the two fits. Older releases need the plain one, but no data may be lost for them.
-        return plain.HasNothing(Refused) ? plain : copy with { Content = ExactFormat.Join(null, copy.Content) };
+        var wrapped = copy with { Content = ExactFormat.Wrap(copy.Content) };
+        return wrapped.IsTooLarge && plain.HasNothing(Refused) ? plain : wrapped;
     }
 
     // The caller rejects content that is too large, and reports its size.

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Reflection;
 using System.Text.RegularExpressions;
 using Microsoft.Extensions.DependencyInjection;
+using MultiDc.Client;
 using MultiDc.OrleansProviders.GrainStorage.Json;
 using MultiDc.OrleansProviders.GrainStorage.Serialization.Shapes;
 using Newtonsoft.Json;
@@ -29,8 +30,6 @@ internal sealed partial class StateTypes(IServiceProvider services, TypeShapes s
     private readonly ConcurrentDictionary<Type, string> names = new();
     private readonly ConcurrentDictionary<Type, bool> denied = new();
 
-    public ISerializationBinder Configured => configured;
-
     public StateBinder BinderFor(Type state) => new(this, state);
 
     /// <summary>The name that JSON stores, without the version of any assembly.</summary>
@@ -39,7 +38,8 @@ internal sealed partial class StateTypes(IServiceProvider services, TypeShapes s
         static (one, binder) =>
         {
             binder.BindToName(one, out var assembly, out var name);
-            return AssemblyDetails().Replace(assembly is null ? name! : $"{name}, {assembly}", "");
+            var qualified = AssemblyDetails().Replace(assembly is null ? name! : $"{name}, {assembly}", "");
+            return MovedType().Replace(qualified, WithFormerAssembly);
         },
         configured);
 
@@ -95,6 +95,18 @@ internal sealed partial class StateTypes(IServiceProvider services, TypeShapes s
 
     [GeneratedRegex(@", (Version|Culture|PublicKeyToken)=[^,\]]*")]
     private static partial Regex AssemblyDetails();
+
+    // The types of MultiDc.Client whose namespace is not MultiDc.Client, or arrays of them.
+    [GeneratedRegex(@"(?<type>(?<![\w.])MultiDc\.(?!Client\.)[\w.+]+(\[,*\])*), MultiDc\.Client(?![\w.])")]
+    private static partial Regex MovedType();
+
+    // During a rolling upgrade, silos of 0.6.0 find these types only in the assemblies that they have there.
+    private static string WithFormerAssembly(Match moved)
+    {
+        var type = moved.Groups["type"].Value;
+        var isOfRouting = type.StartsWith($"{FormerAssemblies.Routing}.", StringComparison.Ordinal);
+        return $"{type}, {(isOfRouting ? FormerAssemblies.Routing : FormerAssemblies.Abstractions)}";
+    }
 
     private HashSet<Type> FindDeclared(Type root)
     {

@@ -30,6 +30,10 @@ internal enum Cause
 /// <summary>A value that does not read back as it was written.</summary>
 internal sealed record Difference(StatePath Path, Severity Severity, Cause Cause)
 {
+    /// <summary>False if only the type of a number differs, or a member that no format stores.</summary>
+    public bool IsInStoredData =>
+        Cause is not (Cause.NumberType or Cause.Resource) && !Path.Members.Any(static one => one.Role == MemberRole.Unmarked);
+
     /// <summary>The fact and its remedy. It contains no keys or values, which may be confidential.</summary>
     public string Describe()
     {

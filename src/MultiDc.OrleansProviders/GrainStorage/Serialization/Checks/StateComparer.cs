@@ -302,7 +302,7 @@ internal sealed class StateComparer
             var name = Comparers.NameOf(written[i]);
             if (name != Comparers.NameOf(copy) || (name is null && written[i]!.GetType() != copy!.GetType()))
             {
-                // The items are all there, and applications of earlier releases may restore the comparer when they activate.
+                // The items are all there, and a grain may restore the comparer when it activates.
                 Report(path, Severity.Doubtful, Cause.Comparer);
             }
             else if (name is null)

@@ -1,8 +1,8 @@
 namespace MultiDc.OrleansProviders.GrainStorage.Serialization.Exact;
 
 /// <summary>
-/// Format 3 of state JSON: the compatible JSON, followed by a comment that holds an exact copy of the state. Older releases skip the
-/// comment, and this one reads nothing else. In the copy, a scalar of its declared type is a string, and any other value is an object.
+/// Format 3 of state JSON: a comment that holds an exact copy of the state. It follows a <c>#</c>, or, in states that 0.6.0 stored,
+/// ordinary JSON that is never read. In the copy, a scalar of its declared type is a string, and any other value is an object.
 /// </summary>
 internal static class ExactFormat
 {
@@ -47,28 +47,28 @@ internal static class ExactFormat
     /// <summary>The name of a static field, whose object is used if it is equal to the stored one.</summary>
     public const string Constant = "constant";
 
-    // Older releases would read a comment alone as an empty state. This text makes them fail instead.
-    private static ReadOnlySpan<byte> NoCompatibleJson => "#"u8;
+    // Other JSON readers would take a comment alone for an empty state. This text makes them fail instead.
+    private static ReadOnlySpan<byte> NotJson => "#"u8;
 
     private static ReadOnlySpan<byte> Start => "\n/*exact3 "u8;
 
     private static ReadOnlySpan<byte> End => "*/"u8;
 
-    public static byte[] Join(byte[]? compatible, ReadOnlySpan<byte> exact)
+    public static byte[] Wrap(ReadOnlySpan<byte> exact)
     {
-        using var joined = new MemoryStream();
-        joined.Write(compatible is null ? NoCompatibleJson : compatible);
-        joined.Write(Start);
+        using var wrapped = new MemoryStream();
+        wrapped.Write(NotJson);
+        wrapped.Write(Start);
         while (exact.IndexOf(End) is >= 0 and var index)
         {
-            joined.Write(exact[..index]);
-            joined.Write(@"*\/"u8);
+            wrapped.Write(exact[..index]);
+            wrapped.Write(@"*\/"u8);
             exact = exact[(index + End.Length)..];
         }
 
-        joined.Write(exact);
-        joined.Write(End);
-        return joined.ToArray();
+        wrapped.Write(exact);
+        wrapped.Write(End);
+        return wrapped.ToArray();
     }
 
     /// <summary>No text in a state can imitate the start of the comment, because JSON escapes line breaks.</summary>
