@@ -19,9 +19,7 @@ internal interface ICounterGrain : IGrainWithStringKey
 /// <summary>A counter that rarely changes, and that other clusters read from their caches.</summary>
 internal interface IPriceGrain : IGrainWithStringKey
 {
-#if !RELEASE_0_3_0
     [ReadOnly, OrleansProviders.CachedRead]
-#endif
     Task<int> GetAsync();
 
     /// <inheritdoc cref="ICounterGrain.IncrementAsync"/>

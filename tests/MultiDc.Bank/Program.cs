@@ -4,9 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using MultiDc.Bank;
-#if !RELEASE_0_3_0
 using MultiDc.Bank.Streams;
-#endif
 using Orleans.Configuration;
 
 // One silo with its callers. The drill gives orders on standard input, and judges the file of events.
@@ -37,7 +35,6 @@ builder.UseOrleans(silo =>
         .UseMultiDcClustering(options => options.Keyspace = keyspace)
         .AddMultiDcGrainStorageAsDefault(options => options.Keyspace = keyspace)
         .AddStateStorageBasedLogConsistencyProviderAsDefault().UseTransactions();
-#if !RELEASE_0_3_0
     if (mode != "plain")
     {
         // A key such as "dc2/7" names its home. So each fault meets grains, and they return afterwards.
@@ -53,19 +50,16 @@ builder.UseOrleans(silo =>
     {
         StreamSetup.RemoveConsumers(silo);
     }
-#endif
 });
 using var host = builder.Build();
 await host.StartAsync();
 var callers = ActivatorUtilities.CreateInstance<Callers>(host.Services, events);
 using var hits = callers.RecordHits();
 Func<string[], Task<string>> obey = callers.ObeyAsync;
-#if !RELEASE_0_3_0
 if (hasStreams)
 {
     obey = ActivatorUtilities.CreateInstance<StreamOrders>(host.Services, Path.GetFileName(eventFile)).ObeyAsync;
 }
-#endif
 
 while (await Task.Run(Console.ReadLine) is { } order)
 {

@@ -53,7 +53,7 @@ public sealed class HandleTests : IDisposable
     [Fact]
     public async Task A_time_in_a_put_is_the_expiry_and_takes_no_lease()
     {
-        await shop.PutAsync("k", "v", Month, CancellationToken.None);
+        await shop.PutAsync("k", "v", new TimeToLive(Month), CancellationToken.None);
         Assert.Equal(KeyExpiry.OfLength(Month), Assert.IsType<PutOperation>(Assert.Single(memory.Written)).Lease);
     }
 
@@ -83,7 +83,7 @@ public sealed class HandleTests : IDisposable
     {
         await shop.PutAsync("k", "v", null);
         await shop.PutAsync("k", "v", default, default);
-        await shop.PutAsync("k", "v", timeToLive: new(30, 0, 0, 0));
+        await shop.PutAsync("k", "v", timeToLive: new(Month));
         Assert.Equal([default, default, KeyExpiry.OfLength(Month)], memory.Written.Cast<PutOperation>().Select(static put => put.Lease));
     }
 
@@ -92,7 +92,7 @@ public sealed class HandleTests : IDisposable
     [InlineData(true)]
     public async Task A_conditional_put_needs_the_present_revision(bool expires)
     {
-        TimeSpan? life = expires ? Month : null;
+        TimeToLive? life = expires ? new(Month) : null;
         var first = await shop.TryPutAsync("k", "1", null, life);
         Assert.NotNull(first);
         Assert.Null(await shop.TryPutAsync("k", "2", null, life));
@@ -109,7 +109,7 @@ public sealed class HandleTests : IDisposable
         [
             () => typo.PutAsync("k", "v"), () => typo.GetStringAsync("k"), () => typo.TryPutAsync("k", "v", null),
             () => typo.ScanAsync("k").ToListAsync().AsTask(), () => typo.WatchKeyAsync("k").FirstAsync().AsTask(),
-            () => typo.DeleteRangeAsync(KeyInterval.All), () => typo.AddAsync("k", 1, Month), () => typo.CountAsync(""),
+            () => typo.DeleteRangeAsync(KeyInterval.All), () => typo.AddAsync("k", 1, new TimeToLive(Month)), () => typo.CountAsync(""),
         ];
         foreach (var call in calls)
         {
@@ -140,13 +140,13 @@ public sealed class HandleTests : IDisposable
     [Fact]
     public async Task An_update_begins_again_when_another_was_faster_and_keeps_the_time_to_live()
     {
-        await shop.PutValueAsync("cart", new Cart("Ada", 1), Month);
+        await shop.PutValueAsync("cart", new Cart("Ada", 1), new TimeToLive(Month));
         var lease = (await shop.GetEntryAsync("cart"))!.Lease;
         var seen = new List<int>();
         var (cart, _) = await time.DriveAsync(() => shop.WithReadLevel(ReadLevel.Local).UpdateAsync<Cart>("cart", cart =>
         {
             seen.Add(cart!.Items);
-            Assert.True(seen.Count > 1 || shop.PutValueAsync("cart", new Cart("Ada", 10), Month).IsCompletedSuccessfully);
+            Assert.True(seen.Count > 1 || shop.PutValueAsync("cart", new Cart("Ada", 10), new TimeToLive(Month)).IsCompletedSuccessfully);
             return cart with { Items = cart.Items + 1 };
         }));
         Assert.Equal([1, 10], seen);

@@ -85,23 +85,6 @@ public sealed partial class ResultFormTests
         Assert.Equal(JsonSerializer.Serialize(read), JsonSerializer.Serialize(read, Generated.Default.ReadResult));
     }
 
-    // MultiDc.Upgrade.Tests compares all results with what the real release writes.
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_switch_writes_the_form_of_release_0_2_0_and_reads_both(bool isGenerated)
-    {
-        var options = new JsonSerializerOptions(JsonSerializerDefaults.Web) { TypeInfoResolver = isGenerated ? Generated.Default : null }
-            .UseMultiDc02Results();
-        var read = new ReadServed(Entry, new(6), null, new("east"));
-
-        var json = JsonSerializer.Serialize<object>(read, options);
-
-        Assert.StartsWith("""{"entry":{"key":"Y2FydC80Mg==","value":"dHdv","createRevision":{"value":3},""", json);
-        Assert.Equal(read.ToString(), JsonSerializer.Deserialize<ReadServed>(json, options)!.ToString());
-        Assert.Equal(new Applied(new(5)), JsonSerializer.Deserialize<WriteResult>("""{"outcome":"applied","revision":5}""", options));
-    }
-
     [JsonSerializable(typeof(ReadResult))]
     private sealed partial class Generated : JsonSerializerContext;
 }

@@ -33,7 +33,7 @@ public sealed partial class WholeValueTests
     }
 
     [Fact]
-    public void A_comparer_is_omitted_if_it_would_not_help_or_would_disturb_earlier_releases()
+    public void A_comparer_is_omitted_if_it_would_not_help_or_could_not_be_read()
     {
         Back(new Box<HashSet<string>>(new(Names, StringComparer.Ordinal)), """{"content":["Ada"]}""");
         Back(new Box<IEnumerable<string>>(Names), """{"content":["Ada"]}""");

@@ -50,11 +50,11 @@ public sealed class InMemoryTests : IDisposable
             Assert.IsType<AppliedBatch>(await held.BatchAsync(null, [Do.PutValue("{order}/total", 7, TimeToLive.MaxLength)]));
         }
 
-        Assert.Equal(1, await shop.AddAsync("requests", 1, Minute));
+        Assert.Equal(1, await shop.AddAsync("requests", 1, new TimeToLive(Minute)));
         time.Advance(Minute);
-        Assert.Equal(2, await shop.AddAsync("requests", 1, Minute));
+        Assert.Equal(2, await shop.AddAsync("requests", 1, new TimeToLive(Minute)));
         time.Advance(Minute / 100);
-        Assert.Equal(1, await shop.AddAsync("requests", 1, Minute));
+        Assert.Equal(1, await shop.AddAsync("requests", 1, new TimeToLive(Minute)));
 
         time.Advance(TimeToLive.MaxLength - (2 * Minute));
         Assert.Equal(7, await shop.GetValueAsync<int?>("{order}/total"));

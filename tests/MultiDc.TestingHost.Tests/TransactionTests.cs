@@ -134,7 +134,7 @@ public sealed class TransactionTests : IDisposable
             await tx.LoadAsync(here, there);
             if (runs++ == 0)
             {
-                await Data.PutAsync(change == "neighbour" ? $"{here}/other" : here, "v", TimeSpan.FromSeconds(5));
+                await Data.PutAsync(change == "neighbour" ? $"{here}/other" : here, "v", new TimeToLive(TimeSpan.FromSeconds(5)));
                 time.Advance(TimeSpan.FromSeconds(change == "expired" ? 10 : 0));
                 if (change is "deleted" or "forgotten")
                 {

@@ -48,11 +48,11 @@ internal readonly record struct Expiry(long EndTicks, long LatestEndTicks, long 
     }
 
     /// <summary>The time after which MultiDc may delete the key. Null if it cannot count that far, so that the key must stay.</summary>
-    public TimeSpan? TimeToLiveAt(DateTimeOffset now)
+    public TimeToLive? TimeToLiveAt(DateTimeOffset now)
     {
         var end = WindowTicks > 0 ? Math.Min(EndTicks, After(now, WindowTicks)) : EndTicks;
         var left = TimeSpan.FromTicks(Math.Max(end - now.UtcTicks, TimeToLive.MinLength.Ticks));
-        return left <= TimeToLive.MaxLength ? left : null;
+        return left <= TimeToLive.MaxLength ? new TimeToLive(left) : null;
     }
 
     private static long After(DateTimeOffset now, long? ticks) => ticks < Never - now.UtcTicks ? now.UtcTicks + ticks.Value : Never;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using MultiDc.Grains;
 
 namespace MultiDc.Client;
@@ -33,8 +32,7 @@ public sealed partial class MultiDcKeyspace
     /// Like <see cref="UpdateAsync{T}(string, Func{T, T}, CancellationToken)"/>, and gives the key a new <see cref="TimeToLive"/>. Null:
     /// the key keeps its time.
     /// </summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public Task<T> UpdateAsync<T>(string key, Func<T?, T> update, TimeSpan? timeToLive, CancellationToken cancellationToken = default)
+    public Task<T> UpdateAsync<T>(string key, Func<T?, T> update, TimeToLive? timeToLive, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(update);
         return RetryAsync<T>(key, entry => update(ValueOf<T>(entry)), BytesOf, timeToLive, cancellationToken);
@@ -44,10 +42,9 @@ public sealed partial class MultiDcKeyspace
     public Task<string> UpdateStringAsync(string key, Func<string?, string> update, CancellationToken cancellationToken = default) =>
         UpdateStringAsync(key, update, null, cancellationToken);
 
-    /// <summary>Like <see cref="UpdateAsync{T}(string, Func{T, T}, TimeSpan?, CancellationToken)"/>, for plain text.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
+    /// <summary>Like <see cref="UpdateAsync{T}(string, Func{T, T}, TimeToLive?, CancellationToken)"/>, for plain text.</summary>
     public Task<string> UpdateStringAsync(
-        string key, Func<string?, string> update, TimeSpan? timeToLive, CancellationToken cancellationToken = default)
+        string key, Func<string?, string> update, TimeToLive? timeToLive, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(update);
         return RetryAsync<string>(
@@ -55,7 +52,7 @@ public sealed partial class MultiDcKeyspace
     }
 
     private async Task<T> RetryAsync<T>(
-        string key, Func<KeyValueEntry?, T> update, Func<T, ReadOnlyMemory<byte>> serialize, TimeSpan? timeToLive,
+        string key, Func<KeyValueEntry?, T> update, Func<T, ReadOnlyMemory<byte>> serialize, TimeToLive? timeToLive,
         CancellationToken cancellationToken)
     {
         var backoff = new Backoff(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(MaxPauseMilliseconds));
@@ -69,7 +66,7 @@ public sealed partial class MultiDcKeyspace
             // The function runs in the caller's context, because it may use the state of a grain. A stale read could only lose.
             var entry = await ReadAsync(key, ReadLevel.Linearizable, cancellationToken).ConfigureAwait(true);
             var value = update(entry);
-            var put = Do.PutBytes(key, serialize(value), timeToLive);
+            var put = Do.PutBytes(key, serialize(value), timeToLive?.Length);
             var step = put is PutOperation plain && entry is not null ? plain with { Lease = entry.Lease } : put;
             if (await TryWriteAsync(step, entry?.ModifyRevision, cancellationToken).ConfigureAwait(true) is not null)
             {

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using MultiDc.Client.Values;
 using MultiDc.Grains;
 
@@ -12,29 +11,26 @@ public sealed partial class MultiDcKeyspace
         PutAsync(key, value, null, cancellationToken);
 
     /// <summary>Sets a key that is deleted after its <see cref="TimeToLive"/> (null: never), and returns its new revision.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public Task<Revision> PutAsync(string key, string value, TimeSpan? timeToLive, CancellationToken cancellationToken = default) =>
+    public Task<Revision> PutAsync(string key, string value, TimeToLive? timeToLive, CancellationToken cancellationToken = default) =>
         PutAsync(key, UnicodeText.ToBytes(value), timeToLive, cancellationToken);
 
     /// <inheritdoc cref="PutAsync(string, string, CancellationToken)"/>
     public Task<Revision> PutAsync(string key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) =>
         PutAsync(key, value, null, cancellationToken);
 
-    /// <inheritdoc cref="PutAsync(string, string, TimeSpan?, CancellationToken)"/>
-    [EditorBrowsable(EditorBrowsableState.Never)]
+    /// <inheritdoc cref="PutAsync(string, string, TimeToLive?, CancellationToken)"/>
     public async Task<Revision> PutAsync(
-        string key, ReadOnlyMemory<byte> value, TimeSpan? timeToLive, CancellationToken cancellationToken = default) =>
-        (await WriteAsync(Do.PutBytes(key, value, timeToLive), cancellationToken).ConfigureAwait(false)).Revision;
+        string key, ReadOnlyMemory<byte> value, TimeToLive? timeToLive, CancellationToken cancellationToken = default) =>
+        (await WriteAsync(Do.PutBytes(key, value, timeToLive?.Length), cancellationToken).ConfigureAwait(false)).Revision;
 
     /// <summary>Sets a key to a value of a .NET type, and returns its new revision. The key becomes permanent.</summary>
     /// <exception cref="ArgumentException">The value would not come back as it is. The message names the member.</exception>
     public Task<Revision> PutValueAsync<T>(string key, T value, CancellationToken cancellationToken = default) =>
         PutValueAsync(key, value, null, cancellationToken);
 
-    /// <inheritdoc cref="PutAsync(string, string, TimeSpan?, CancellationToken)"/>
+    /// <inheritdoc cref="PutAsync(string, string, TimeToLive?, CancellationToken)"/>
     /// <exception cref="ArgumentException">The value would not come back as it is. The message names the member.</exception>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public Task<Revision> PutValueAsync<T>(string key, T value, TimeSpan? timeToLive, CancellationToken cancellationToken = default) =>
+    public Task<Revision> PutValueAsync<T>(string key, T value, TimeToLive? timeToLive, CancellationToken cancellationToken = default) =>
         PutAsync(key, BytesOf(value), timeToLive, cancellationToken);
 
     /// <summary>
@@ -46,9 +42,8 @@ public sealed partial class MultiDcKeyspace
         TryPutAsync(key, value, expected, null, cancellationToken);
 
     /// <inheritdoc cref="TryPutAsync(string, string, Revision?, CancellationToken)"/>
-    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<Revision?> TryPutAsync(
-        string key, string value, Revision? expected, TimeSpan? timeToLive, CancellationToken cancellationToken = default) =>
+        string key, string value, Revision? expected, TimeToLive? timeToLive, CancellationToken cancellationToken = default) =>
         TryPutAsync(key, UnicodeText.ToBytes(value), expected, timeToLive, cancellationToken);
 
     /// <inheritdoc cref="TryPutAsync(string, string, Revision?, CancellationToken)"/>
@@ -57,19 +52,18 @@ public sealed partial class MultiDcKeyspace
         TryPutAsync(key, value, expected, null, cancellationToken);
 
     /// <inheritdoc cref="TryPutAsync(string, string, Revision?, CancellationToken)"/>
-    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<Revision?> TryPutAsync(
-        string key, ReadOnlyMemory<byte> value, Revision? expected, TimeSpan? timeToLive, CancellationToken cancellationToken = default) =>
-        TryWriteAsync(Do.PutBytes(key, value, timeToLive), expected, cancellationToken);
+        string key, ReadOnlyMemory<byte> value, Revision? expected, TimeToLive? timeToLive,
+        CancellationToken cancellationToken = default) =>
+        TryWriteAsync(Do.PutBytes(key, value, timeToLive?.Length), expected, cancellationToken);
 
     /// <inheritdoc cref="TryPutAsync(string, string, Revision?, CancellationToken)"/>
     public Task<Revision?> TryPutValueAsync<T>(string key, T value, Revision? expected, CancellationToken cancellationToken = default) =>
         TryPutValueAsync(key, value, expected, null, cancellationToken);
 
     /// <inheritdoc cref="TryPutAsync(string, string, Revision?, CancellationToken)"/>
-    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<Revision?> TryPutValueAsync<T>(
-        string key, T value, Revision? expected, TimeSpan? timeToLive, CancellationToken cancellationToken = default) =>
+        string key, T value, Revision? expected, TimeToLive? timeToLive, CancellationToken cancellationToken = default) =>
         TryPutAsync(key, BytesOf(value), expected, timeToLive, cancellationToken);
 
     /// <summary>Deletes a key. It succeeds also if the key is absent.</summary>
@@ -87,9 +81,8 @@ public sealed partial class MultiDcKeyspace
     /// Adds to a counter, and returns the sum. If this call creates the counter, it gets the <see cref="TimeToLive"/> (null: none). A
     /// counter that exists keeps its time. So it counts what happens in one window of time.
     /// </summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public Task<long> AddAsync(string key, long delta, TimeSpan? timeToLive, CancellationToken cancellationToken = default) =>
-        WriteNumberAsync(timeToLive is { } length ? Do.Add(key, delta, length) : Do.Add(key, delta), cancellationToken);
+    public Task<long> AddAsync(string key, long delta, TimeToLive? timeToLive, CancellationToken cancellationToken = default) =>
+        WriteNumberAsync(timeToLive is { } time ? Do.Add(key, delta, time.Length) : Do.Add(key, delta), cancellationToken);
 
     /// <summary>Raises a counter to at least the given number, and returns the counter.</summary>
     public Task<long> MaxAsync(string key, long number, CancellationToken cancellationToken = default) =>

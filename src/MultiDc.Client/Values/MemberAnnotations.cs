@@ -8,7 +8,7 @@ namespace MultiDc.Client.Values;
 /// <summary>
 /// Stores the comparer of a member's collection in an additional property, such as <c>"tags@comparer":"OrdinalIgnoreCase"</c>.
 /// The media type of a <see cref="BinaryData"/> is stored in the same way.
-/// Earlier releases ignore the property. It never names a type, so stored data cannot choose which code runs.
+/// The property never names a type, so stored data cannot choose which code runs.
 /// </summary>
 internal static class MemberAnnotations
 {

@@ -184,7 +184,7 @@ internal sealed class RoundTrip(JsonSerializerOptions options)
             return Changed;
         }
 
-        // Earlier releases accepted the replacement character inside a Memory<T>, and an end user's text must not start to fail.
+        // Inside a Memory<T>, the replacement character is accepted, so that an end user's text does not fail the put.
         return memoryDepth > 0 ? null : LoneSurrogate;
     }
 

@@ -39,7 +39,7 @@ internal static class ValueForms
             return ordinary;
         }
 
-        // Earlier releases accepted a value without its comparers and media types, so their loss is no reason to refuse the put.
+        // A value keeps its data without its comparers and media types, so their loss is no reason to refuse the put.
         return TryWrite(value, WholeValues.WithAnnotations, lostDetails - 1) ?? ordinary;
     }
 

@@ -7,8 +7,8 @@ using System.Text.Json.Serialization.Metadata;
 namespace MultiDc.Client.Values;
 
 /// <summary>
-/// JSON of web applications, with what that leaves out: public fields, and members without a public setter. Release 0.2.0 used the plain
-/// options. What worked with them keeps working.
+/// JSON of web applications, with what that leaves out: public fields, and members without a public setter. It also reads the values
+/// that release 0.2.0 stored with the plain options.
 /// </summary>
 internal static class WholeValues
 {

@@ -52,7 +52,7 @@ public sealed class ConsoleTests(SharedPlayground shared, ITestOutputHelper outp
         }
 
         var worker = JsonSerializer.Serialize(new { id = Guid.Empty, silo = $"{Markup}silo", problem = $"{Markup}problem" });
-        await keyspace.PutAsync("post/index/workers/by-sender.1", $"1:{worker}", TimeSpan.FromHours(1));
+        await keyspace.PutAsync("post/index/workers/by-sender.1", $"1:{worker}", new TimeToLive(TimeSpan.FromHours(1)));
         await LookAsync("screens.mjs");
     }
 

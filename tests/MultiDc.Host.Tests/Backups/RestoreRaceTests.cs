@@ -136,7 +136,7 @@ public sealed class RestoreRaceTests : IDisposable
     public async Task A_live_key_that_expires_during_the_restore_is_not_mistaken_for_a_delete(string whileRestoring)
     {
         var options = await PrepareAsync(Kind.Plain, Target.Overwritten);
-        await Orders.PutAsync(Raced, "wrong", TimeSpan.FromMinutes(1));
+        await Orders.PutAsync(Raced, "wrong", new TimeToLive(TimeSpan.FromMinutes(1)));
         moments.BeforeFirstWrite(whileRestoring, async () =>
         {
             time.Advance(TimeSpan.FromMinutes(1.5));
@@ -241,7 +241,7 @@ public sealed class RestoreRaceTests : IDisposable
         system.Put("carts", "cart", "saved");
         foreach (var key in Keys)
         {
-            await (kind == Kind.Expiring ? Orders.PutAsync(key, "saved", TimeSpan.FromHours(1)) : Orders.PutAsync(key, "saved"));
+            await Orders.PutAsync(key, "saved", kind == Kind.Expiring ? new TimeToLive(TimeSpan.FromHours(1)) : null);
         }
 
         await run.DoAsync("create");

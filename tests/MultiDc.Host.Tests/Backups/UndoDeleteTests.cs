@@ -45,7 +45,8 @@ public sealed class UndoDeleteTests
         await using var services = new ServiceCollection().AddLogging().AddMultiDcClient(cluster.SettingsFor("dc1", clerk))
             .BuildServiceProvider();
         var asClerk = services.GetRequiredService<IMultiDcClient>();
-        await asClerk.Keyspace("default").WithTimeout(TimeSpan.FromMinutes(1)).PutAsync("order/1", "open", TimeSpan.FromHours(1));
+        await asClerk.Keyspace("default").WithTimeout(TimeSpan.FromMinutes(1))
+            .PutAsync("order/1", "open", new TimeToLive(TimeSpan.FromHours(1)));
         await keys.PutAsync("order/2", "open");
         await keys.PutAsync("secret", "1");
         var before = await WaitForRestorePointAsync(cluster, server);

@@ -54,7 +54,8 @@ internal sealed class IndexedShop(IMultiDcClient client, string name = "shop")
 
     /// <summary>Writes the key of a worker that does nothing.</summary>
     public Task DeclareAsync(string id, string? problem = null) => Keyspace.PutAsync(
-        IndexOf(id).Keys.Worker, StoredValue.OfJson(new WorkerRecord(Guid.Empty, "eu/one", problem)), TimeSpan.FromHours(1));
+        IndexOf(id).Keys.Worker, StoredValue.OfJson(new WorkerRecord(Guid.Empty, "eu/one", problem)),
+        new TimeToLive(TimeSpan.FromHours(1)));
 
     /// <summary>The index prefix of each tracker in each shard.</summary>
     public async Task<List<string>> ListTrackersAsync()

@@ -100,7 +100,7 @@ public sealed class SplitTests(SplitCluster shared) : IClassFixture<SplitCluster
         await UntilAsync("the keyspace in dc2", async () => await App.GetAsync(name, "late") is ReadServed);
         var start = (await App.WatchPrefixAsync(name, "late").FirstAsync()).Token;
         var put = Assert.IsType<Applied>(await App.WriteAsync(name, Do.Put("late", "1") with { Guard = new("boss", 5) }));
-        await App.Keyspace(name).PutAsync("lasting", "1", TimeSpan.FromHours(1));
+        await App.Keyspace(name).PutAsync("lasting", "1", new TimeToLive(TimeSpan.FromHours(1)));
         var (entries, page) = (await App.ScanAsync(name, "row/").ToArrayAsync(), await App.ScanPageAsync(name, default, 10));
         await using var scan = App.ScanAsync(name, "row/").GetAsyncEnumerator();
         await scan.MoveNextAsync();

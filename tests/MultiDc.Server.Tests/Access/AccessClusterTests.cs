@@ -142,11 +142,11 @@ public sealed class AccessClusterTests(AccessCluster shared)
     {
         await GrantAsync(new("cache", Keyspace, "eu/", AccessRight.Write));
         var (shop, month) = (ClientOf("cache").Keyspace(Keyspace), TimeSpan.FromDays(30));
-        var revision = await shop.PutAsync("eu/{t}a", "1", month);
-        Assert.NotNull(await shop.TryPutAsync("eu/{t}a", "2", revision, month));
+        var revision = await shop.PutAsync("eu/{t}a", "1", new TimeToLive(month));
+        Assert.NotNull(await shop.TryPutAsync("eu/{t}a", "2", revision, new TimeToLive(month)));
         Assert.Equal("2!", await shop.UpdateStringAsync("eu/{t}a", static text => text + "!"));
-        Assert.Equal(1, await shop.AddAsync("eu/{t}n", 1, month));
-        var refused = await Assert.ThrowsAsync<MultiDcRejectedException>(() => shop.AddAsync("us/{t}n", 1, month));
+        Assert.Equal(1, await shop.AddAsync("eu/{t}n", 1, new TimeToLive(month)));
+        var refused = await Assert.ThrowsAsync<MultiDcRejectedException>(() => shop.AddAsync("us/{t}n", 1, new TimeToLive(month)));
         Assert.Contains("multidc access grant", refused.Message, StringComparison.Ordinal);
     }
 

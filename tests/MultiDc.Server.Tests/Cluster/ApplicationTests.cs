@@ -61,14 +61,14 @@ public sealed class ApplicationTests(SharedCluster shared)
         var ended = await shop.WatchPrefixAsync("{window}", WatchStart.After(batch.Revision)).SelectMany(static one => one.Events).Take(2)
             .ToArrayAsync().AsTask().WaitAsync(MultiDcTestCluster.Patience);
         Assert.Equal([("{window}n", null), ("{window}v", null)], ended.Select(static change => (change.KeyText(), change.ValueText())));
-        Assert.Equal(1, await shop.AddAsync("{window}n", 1, second));
+        Assert.Equal(1, await shop.AddAsync("{window}n", 1, new TimeToLive(second)));
     }
 
     [Fact]
     public async Task Updates_from_two_datacenters_at_once_count_once_each_and_keep_the_time_to_live()
     {
         MultiDcKeyspace[] shops = [Cluster.Client.Keyspace("default"), Other.Keyspace("default")];
-        await shops[0].PutValueAsync("updated", 0, TimeToLive.MaxLength);
+        await shops[0].PutValueAsync("updated", 0, new TimeToLive(TimeToLive.MaxLength));
         var before = (await shops[0].GetEntryAsync("updated"))!;
         var sums = await Task.WhenAll(Enumerable.Range(0, 20).Select(i => shops[i % 2].UpdateAsync<int>("updated", static n => n + 1)));
         Assert.Equal(Enumerable.Range(1, 20), sums.Order());

@@ -179,7 +179,7 @@ internal sealed partial class IndexWorker(
 
     private async Task RecordAsync(AuditRecord found, CancellationToken stop)
     {
-        await Keyspace.PutAsync(index.Keys.Audit, StoredValue.OfJson(found), AuditPeriod, stop).ConfigureAwait(false);
+        await Keyspace.PutAsync(index.Keys.Audit, StoredValue.OfJson(found), new TimeToLive(AuditPeriod), stop).ConfigureAwait(false);
         if (found.Missing > 0)
         {
             LogMissing(logger, index.Keys.Id, found.Missing);
