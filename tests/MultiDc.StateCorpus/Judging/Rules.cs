@@ -144,7 +144,8 @@ internal sealed class Rules(Case one, IEnumerable<Written> writes, IEnumerable<R
 
         // Only the previous release reads today's data, and only in a run that has its program.
         var downgraded = reads.SingleOrDefault(read => read.Writer == today && read.Reader == release);
-        if (downgraded is not null && !one.CannotDowngradeIn.Contains(release.Setup.Format) && IsWorse(downgraded, baseline, write.Expected))
+        var mustDowngrade = !one.CannotDowngradeIn.Contains(release.Setup.Format);
+        if (downgraded is not null && mustDowngrade && IsWorse(downgraded, baseline, write.Expected))
         {
             yield return new(Fault.Downgrade, release, $"from its own data it {Describe(baseline)}, from today's {Describe(downgraded)}");
         }
