@@ -8,6 +8,7 @@ export LC_ALL=C # API lists are sorted by ordinal.
 
 readonly failed=1 wrong_usage=64 refused=65
 readonly releases=tests/MultiDc.Upgrade.Tests/releases.txt kustomization=infra/deploy/base/kustomization.yaml
+readonly frozen=tests/MultiDc.Upgrade.Tests/Frozen
 
 usage() {
     cat <<'END'
@@ -15,6 +16,7 @@ usage: infra/release.sh [--no-pack] [--next VERSION] VERSION [COMMIT]
 
 Records COMMIT (by default HEAD) as release VERSION. The script:
   - packs that commit into artifacts/VERSION
+  - freezes the stores and backups that it writes, which every later release must open
   - marks its public API and command-line interface as shipped
   - adds its date and hash to CHANGELOG.md
   - registers it with the upgrade tests
@@ -24,7 +26,7 @@ It does not commit, tag or publish anything.
   --no-pack        skip packing
   --next VERSION   the version to begin; by default, the next minor version
 
-exit codes: 0 done; 1 packing failed; 64 wrong usage; 65 the release was refused. In the last three cases, nothing has changed.
+exit codes: 0 done; 1 packing or freezing failed; 64 wrong usage; 65 the release was refused. Unless it is 0, nothing has changed.
 END
 }
 
@@ -131,8 +133,11 @@ begin_next_version() {
 }
 
 pack_release() {
-    git worktree add --quiet --detach "$work/source" "$commit"
     "$work/source/infra/pack.sh" "$work/staged/artifacts/$version" >&2 || die $failed "packing failed, so nothing has changed"
+}
+
+freeze_release() {
+    "$work/source/$frozen/freeze.sh" "$work/staged/$frozen/$version" >&2 || die $failed "freezing failed, so nothing has changed"
 }
 
 clean_up() {
@@ -150,7 +155,9 @@ ship_interfaces
 date_changelog
 register_release
 begin_next_version
+git worktree add --quiet --detach "$work/source" "$commit"
 if $pack; then pack_release; fi
+freeze_release
 cp -R "$work/staged/." .
 
 git diff --quiet "$commit" HEAD -- CHANGELOG.md ||
@@ -158,6 +165,7 @@ git diff --quiet "$commit" HEAD -- CHANGELOG.md ||
 if $pack; then echo "The packages are in artifacts/$version."; fi
 cat <<END
 Commit ${commit:0:8} is release $version, and the working tree is now $next. Review the changes, and then run:
+  git add $frozen/$version
   git commit -am "Release $version and begin $next"
   git tag v$version ${commit:0:8}
 END

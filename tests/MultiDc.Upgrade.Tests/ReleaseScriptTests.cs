@@ -7,6 +7,7 @@ public sealed class ReleaseScriptTests : IDisposable
     private const string Releases = "tests/MultiDc.Upgrade.Tests/releases.txt";
     private const string Kustomization = "infra/deploy/base/kustomization.yaml";
     private const string ChartFile = "infra/deploy/chart/Chart.yaml";
+    private const string Frozen = "tests/MultiDc.Upgrade.Tests/Frozen";
 
     private readonly TemporaryFolder folder = new();
 
@@ -15,6 +16,7 @@ public sealed class ReleaseScriptTests : IDisposable
         Write("infra/release.sh", File.ReadAllText(Repository.PathOf("infra", "release.sh")));
         Write("infra/functions.sh", File.ReadAllText(Repository.PathOf("infra", "functions.sh")));
         Write("infra/pack.sh", "#!/bin/sh\nmkdir -p \"$1\" && git -C \"${0%/*}\" rev-parse HEAD >\"$1/packed\"\n");
+        Write($"{Frozen}/freeze.sh", "#!/bin/sh\nmkdir -p \"$1\" && git -C \"${0%/*}\" rev-parse HEAD >\"$1/frozen\"\n");
         Write("Directory.Build.props", "<Version>1.9.0</Version>\n");
         Write("CHANGELOG.md", "# Changelog\n\n## 1.9.0\n\nNot released yet.\n\n- A feature\n");
         Write(Releases, "1.8.0 abc\n");
@@ -23,7 +25,7 @@ public sealed class ReleaseScriptTests : IDisposable
         Write("a/packages.lock.json", """{ "Other": "[1.9.0, )", "MultiDc.Raft": "[1.9.0, )" }""");
         Write("a/PublicAPI.Shipped.txt", "#nullable enable\nFormat = 1\nKept");
         Write("a/PublicAPI.Unshipped.txt", "#nullable enable\n*REMOVED*Format = 1\nAdded\nFormat = 2\n");
-        Run("chmod", "+x", "infra/pack.sh").EnsureSuccess();
+        Run("chmod", "+x", "infra/pack.sh", $"{Frozen}/freeze.sh").EnsureSuccess();
         Git("init");
         Commit();
 
@@ -35,7 +37,7 @@ public sealed class ReleaseScriptTests : IDisposable
     }
 
     [Fact]
-    public void The_named_commit_is_shipped_and_packed_and_later_changes_stay_unshipped()
+    public void The_named_commit_is_shipped_packed_and_frozen_and_later_changes_stay_unshipped()
     {
         var commit = Git("rev-parse", "HEAD~");
         RunScript("1.9.0 HEAD~").EnsureSuccess();
@@ -52,6 +54,7 @@ public sealed class ReleaseScriptTests : IDisposable
         Assert.Equal("version: 1.10.0\nappVersion: 1.10.0\nkubeVersion: 1.9.0\n", Read(ChartFile));
         Assert.Equal("""{ "Other": "[1.9.0, )", "MultiDc.Raft": "[1.10.0, )" }""", Read("a/packages.lock.json"));
         Assert.Equal($"{commit}\n", Read("artifacts/1.9.0/packed"));
+        Assert.Equal($"{commit}\n", Read($"{Frozen}/1.9.0/frozen"));
     }
 
     [Fact]
@@ -61,6 +64,15 @@ public sealed class ReleaseScriptTests : IDisposable
 
         Assert.Equal("<Version>2.0.0</Version>\n", Read("Directory.Build.props"));
         Assert.False(Directory.Exists(folder.File("artifacts")));
+        Assert.Equal($"{Git("rev-parse", "HEAD")}\n", Read($"{Frozen}/1.9.0/frozen"));
+    }
+
+    [Fact]
+    public void A_release_whose_data_cannot_be_frozen_changes_nothing()
+    {
+        Write($"{Frozen}/freeze.sh", "#!/bin/sh\nmkdir -p \"$1\" && touch \"$1/half\" && exit 1\n");
+        Commit();
+        RequireRefusal("--no-pack 1.9.0", 1, "freezing failed");
     }
 
     [Theory]

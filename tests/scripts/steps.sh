@@ -174,7 +174,8 @@ prepare() {
 precompile() {
     local began=$SECONDS name folder folders=() log=$TEST_RESULTS/precompile.log
     for name in $1; do folders+=("tests/MultiDc.$name.Tests/bin/Release/net10.0"); done
-    for folder in {src/MultiDc.Host,src/samples/*,infra/wan,tests/MultiDc.{Bank,Upgrade.Client,EndToEnd.Application}}/bin/Release/net10.0; do
+    for folder in {src/MultiDc.Host,src/samples/*,infra/wan}/bin/Release/net10.0 \
+        tests/MultiDc.{Bank,Upgrade.Client,Upgrade.Frozen,EndToEnd.Application}/bin/Release/net10.0; do
         [ ! -d "$folder" ] || folders+=("$folder")
     done
     tests/scripts/precompile.sh "${folders[@]}" >"$log" 2>&1 || { cat "$log"; return 1; }

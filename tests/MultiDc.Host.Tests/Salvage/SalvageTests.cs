@@ -11,7 +11,11 @@ using MultiDc.Storage;
 
 namespace MultiDc.Host.Tests.Salvage;
 
-/// <summary>Export, salvage and assembly of what killed silos of the releases left. Golden/make.sh says what the stores have.</summary>
+/// <summary>
+/// Export, salvage and assembly of frozen stores of killed silos. East has all writes, west lacks the key "late", and north is a witness.
+/// They hold key-1 to key-200 except key-7, a counter, and the keyspace "orders". The second set also has a key with a time to live of an
+/// hour, a dropped keyspace and a role.
+/// </summary>
 public sealed partial class SalvageTests : IDisposable
 {
     private readonly TemporaryFolder folder = new();
