@@ -1,6 +1,4 @@
 using System.Collections.Concurrent;
-using Microsoft.Extensions.Configuration;
-using MultiDc.Client;
 using Xunit.Abstractions;
 
 namespace MultiDc.Upgrade.Tests.Manual;
@@ -21,8 +19,6 @@ public sealed class ProductionUpgradeTests(ITestOutputHelper output) : IAsyncLif
     private readonly string home = Directory.CreateTempSubdirectory("multidc-upgrade-").FullName;
 
     private string Prod => Path.Combine(home, "prod");
-
-    private string AdminFile => Path.Combine(Prod, "admin.json");
 
     [EarlierReleaseFact]
     public async Task The_system_and_its_application_are_upgraded_one_silo_at_a_time_under_load_without_a_lost_write()
@@ -98,9 +94,9 @@ public sealed class ProductionUpgradeTests(ITestOutputHelper output) : IAsyncLif
     // This reads the store itself, because a grain would answer from its memory.
     private async Task RequireStoredAsync(CartLoad load)
     {
-        await using var client = await MultiDcConnection.ConnectAsync(new ConfigurationBuilder().AddJsonFile(AdminFile).Build());
-        var states = await client.Keyspace("shop").WithTimeout(Until.Limit).ScanAsync("shop/state/")
-            .ToDictionaryAsync(static entry => entry.KeyText(), static entry => entry.ValueText());
+        var scan = (await AdministerAsync(Release.Today, "scan", "shop/state/", "--keyspace", "shop")).EnsureSuccess();
+        var states = scan.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            .Select(static line => line.Split('\t')).ToDictionary(static columns => columns[0], static columns => columns[1]);
         var lost = load.Acknowledged.Where(write => !IsStored(write.Cart, write.Item)).ToList();
         Assert.True(lost.Count == 0, $"violation: {lost.Count} acknowledged writes are lost, such as {string.Join(", ", lost.Take(10))}");
 
@@ -124,5 +120,5 @@ public sealed class ProductionUpgradeTests(ITestOutputHelper output) : IAsyncLif
     }
 
     private Task<ProcessResult> AdministerAsync(Release release, params string[] command) =>
-        release.Command([.. command, "--config", AdminFile, "--timeout", "2m"]).RunAsync();
+        release.Command([.. command, "--config", Path.Combine(Prod, "admin.json"), "--timeout", "2m"]).RunAsync();
 }
