@@ -1,4 +1,3 @@
-#if !RELEASE_0_1_0 && !RELEASE_0_2_0 && !RELEASE_0_3_0 && !RELEASE_0_4_0
 namespace MultiDc.Upgrade.Client;
 
 internal interface IAlarmGrain : IGrainWithStringKey
@@ -23,4 +22,3 @@ internal sealed class AlarmGrain([PersistentState("ticks")] IPersistentState<int
         return ticks.WriteStateAsync();
     }
 }
-#endif

@@ -1,4 +1,3 @@
-#if !RELEASE_0_1_0 && !RELEASE_0_2_0 && !RELEASE_0_3_0
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -38,4 +37,3 @@ internal static class LargeState
 
     private static List<string> ContentOf(int round) => round == 0 ? [] : [new Random(round).GetHexString(Bytes)];
 }
-#endif

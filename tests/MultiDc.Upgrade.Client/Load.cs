@@ -49,12 +49,8 @@ internal sealed class Load(IMultiDcClient client, int firstClient)
     {
         ["work", var count] => UntilCountAsync(operations.Count + int.Parse(count)),
         ["tour"] => new Tour(client).RunAsync(),
-#if !RELEASE_0_1_0 && !RELEASE_0_2_0
         ["values", var round] => StoredValues.AdvanceAsync(client, int.Parse(round)),
-#endif
-#if !RELEASE_0_1_0 && !RELEASE_0_2_0 && !RELEASE_0_3_0
         ["large", var keyspace, var round] => LargeState.AdvanceAsync(client, keyspace, int.Parse(round)),
-#endif
         _ => throw new ArgumentException($"'{order}' is no order", nameof(order)),
     };
 

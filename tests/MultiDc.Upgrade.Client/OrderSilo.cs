@@ -1,4 +1,3 @@
-#if !RELEASE_0_1_0 && !RELEASE_0_2_0 && !RELEASE_0_3_0 && !RELEASE_0_4_0 && !RELEASE_0_5_0
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using MultiDc.Client;
@@ -148,4 +147,3 @@ internal sealed class OrderSilo(IServiceProvider services)
             one.Select(static order => (order.Id, order.State)).SequenceEqual(other.Select(static order => (order.Id, order.State)));
     }
 }
-#endif

@@ -18,7 +18,6 @@ using MultiDc.Upgrade.Client;
 var builder = Host.CreateEmptyApplicationBuilder(new());
 builder.Configuration.AddJsonFile(Path.GetFullPath(args[1]));
 builder.Logging.AddConsole(static console => console.LogToStandardErrorThreshold = LogLevel.Trace).SetMinimumLevel(LogLevel.Error);
-#if !RELEASE_0_1_0 && !RELEASE_0_2_0 && !RELEASE_0_3_0 && !RELEASE_0_4_0 && !RELEASE_0_5_0
 switch (args)
 {
     case ["streams", _, var keyspace, var port]:
@@ -34,7 +33,6 @@ switch (args)
         await FollowerWrite.RunAsync(builder, keyspace, value);
         return;
 }
-#endif
 
 builder.Services.AddMultiDcClient(builder.Configuration);
 using var host = builder.Build();

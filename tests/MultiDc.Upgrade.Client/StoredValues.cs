@@ -1,4 +1,3 @@
-#if !RELEASE_0_1_0 && !RELEASE_0_2_0
 using System.Net;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.Extensions.Caching.Distributed;
@@ -159,4 +158,3 @@ internal sealed class StoredValues(IMultiDcClient client, IServiceProvider servi
         return found.Single();
     });
 }
-#endif

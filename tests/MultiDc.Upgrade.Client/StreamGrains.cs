@@ -1,4 +1,3 @@
-#if !RELEASE_0_1_0 && !RELEASE_0_2_0 && !RELEASE_0_3_0 && !RELEASE_0_4_0 && !RELEASE_0_5_0
 using MultiDc.OrleansStreams;
 using Orleans.Streams;
 using Orleans.Streams.Core;
@@ -77,4 +76,3 @@ internal sealed class ExplicitSubscriber(StreamSilo silo) : Subscriber(silo), IE
 {
     public Task SubscribeAsync() => StreamSilo.StreamOf(this.GetStreamProvider(StreamSilo.Provider)).SubscribeAsync(ReceiveAsync);
 }
-#endif

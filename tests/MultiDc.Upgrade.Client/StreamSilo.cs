@@ -1,4 +1,3 @@
-#if !RELEASE_0_1_0 && !RELEASE_0_2_0 && !RELEASE_0_3_0 && !RELEASE_0_4_0 && !RELEASE_0_5_0
 using System.Net;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -115,4 +114,3 @@ internal sealed class StreamSilo(IClusterClient client)
         }
     }
 }
-#endif

@@ -6,7 +6,7 @@ using MultiDc.Ring;
 
 namespace MultiDc.Upgrade.Client;
 
-/// <summary>Uses every member of <see cref="IMultiDcClient"/>, its extensions and <see cref="MultiDcLocks"/> as a program of release 0.1.0 may.</summary>
+/// <summary>Uses the basic members of <see cref="IMultiDcClient"/>, its extensions and <see cref="MultiDcLocks"/> once each.</summary>
 internal sealed class Tour(IMultiDcClient client)
 {
     private const string Keyspace = "default";
@@ -239,5 +239,5 @@ internal sealed class Tour(IMultiDcClient client)
     }
 }
 
-/// <summary>A member did not do what release 0.1.0 promises of it.</summary>
+/// <summary>A member did not do what it promises.</summary>
 internal sealed class TourException(string message) : Exception(message);

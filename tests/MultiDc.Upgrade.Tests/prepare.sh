@@ -1,26 +1,22 @@
 #!/usr/bin/env bash
-# Builds earlier releases from the repository's history, and today's MultiDc.Upgrade.Client against their libraries.
-# They are kept in ~/.cache/multidc, which may be deleted at any time. A change of the client does not build a release again.
-#   prepare.sh          builds the previous release if TEST_PART is empty, "long" or "compatibility"
-#   prepare.sh VERSION  builds that release, or "previous", and prints the folder with silo/, client/ and bank/
+# Builds the previous release from the repository's history, and today's MultiDc.Upgrade.Client against its libraries. Prints the folder
+# with silo/, client/ and bank/. It is in ~/.cache/multidc, which may be deleted at any time.
+#   prepare.sh          for tests/run.sh: builds only if TEST_PART is empty, "long" or "compatibility"
+#   prepare.sh VERSION  always builds. VERSION is the last one in releases.txt, or "previous"
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 readonly here=tests/MultiDc.Upgrade.Tests client=tests/MultiDc.Upgrade.Client cache=${XDG_CACHE_HOME:-$HOME/.cache}/multidc
 
-versions() { awk '/^[0-9]/ { print $1 }' $here/releases.txt; }
+read -r version commit < <(tail -n 1 $here/releases.txt)
 
-commit_of() { awk -v version="$1" '/^[0-9]/ && $1 == version { print $2 }' $here/releases.txt; }
-
-version=${1:-previous}
-[ "$version" != previous ] || version=$(versions | tail -n 1)
 if [ $# -eq 0 ]; then
     case ${TEST_PART:-} in "" | long | compatibility) ;; *) exit 0 ;; esac
     # Without the history, the tests are skipped and say so.
-    git cat-file -e "$(commit_of "$version")^{commit}" || exit 0
+    git cat-file -e "$commit^{commit}" || exit 0
+elif [ "$1" != previous ] && [ "$1" != "$version" ]; then
+    echo "prepare.sh: only the previous release can be built, which is $version and not '$1'" >&2
+    exit 64
 fi
-
-commit=$(commit_of "$version")
-[ -n "$commit" ] || { echo "prepare.sh: there is no release '$version'; the releases are $(versions | xargs)" >&2 && exit 64; }
 
 # A release is built once and only run, so it needs no checks, symbols or reference assemblies.
 build() {
@@ -39,22 +35,18 @@ build_release() {
     build "$work/tests/Libraries"
     mv "$work/src/MultiDc.Host/bin/Release/net10.0" "$work/built/silo"
     mv "$work/tests/Libraries/bin/Release/net10.0" "$work/built/libraries"
-    local programs=("$work/built/silo")
-    if [ -d "$bank" ]; then
-        mv "$bank/bin/Release/net10.0" "$work/built/bank"
-        programs+=("$work/built/bank")
-    fi
-    tests/scripts/precompile.sh "${programs[@]}" >&2
+    mv "$bank/bin/Release/net10.0" "$work/built/bank"
+    tests/scripts/precompile.sh "$work/built/silo" "$work/built/bank" >&2
 }
 
 build_client() {
     cp $client/*.cs "$work"
     cp $here/Projects/Client.xml "$work/MultiDc.Upgrade.Client.csproj"
-    build "$work" -p:Libraries="$release/libraries" -p:DefineConstants="RELEASE_${version//./_}"
+    build "$work" -p:Libraries="$release/libraries"
     mv "$work/bin/Release/net10.0" "$work/built/client"
     tests/scripts/precompile.sh "$work/built/client" >&2
     ln -s ../silo "$work/built/silo"
-    [ ! -d "$release/bank" ] || ln -s ../bank "$work/built/bank"
+    ln -s ../bank "$work/built/bank"
 }
 
 begin() {

@@ -5,10 +5,10 @@
   </PropertyGroup>
   <ItemGroup>
     <ProjectReference Include="../../src/MultiDc.Host/MultiDc.Host.csproj" ReferenceOutputAssembly="false" Private="false" />
-    <!-- A pattern finds nothing in a release that lacks the project. -->
-    <ProjectReference Include="../../src/MultiDc.Client/*.csproj;../../src/MultiDc.Linearizability/*.csproj" />
-    <ProjectReference Include="../../src/MultiDc.AspNetCore/*.csproj;../../src/MultiDc.OrleansProviders/*.csproj" />
-    <ProjectReference Include="../../src/MultiDc.Orleans/*.csproj" />
+    <ProjectReference Include="../../src/MultiDc.AspNetCore/MultiDc.AspNetCore.csproj" />
+    <ProjectReference Include="../../src/MultiDc.Linearizability/MultiDc.Linearizability.csproj" />
+    <ProjectReference Include="../../src/MultiDc.Orleans/MultiDc.Orleans.csproj" />
+    <!-- A pattern finds the bank in whichever folder the release has it. -->
     <ProjectReference Include="../MultiDc.Bank/*.csproj;../../src/samples/MultiDc.Bank/*.csproj"
                       ReferenceOutputAssembly="false" Private="false" />
   </ItemGroup>
