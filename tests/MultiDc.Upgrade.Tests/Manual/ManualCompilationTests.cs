@@ -64,6 +64,13 @@ public sealed class ManualCompilationTests(ITestOutputHelper output)
             namespace Projects;
             public sealed class Web : IProjectMetadata { public string ProjectPath => ""; }
             """);
+
+        // Aspire needs later versions of some libraries than the repository pins.
+        sources.Write("apphost/Directory.Build.targets", """
+            <Project>
+              <PropertyGroup><CentralPackageTransitivePinningEnabled>false</CentralPackageTransitivePinningEnabled></PropertyGroup>
+            </Project>
+            """);
         await sources.BuildAsync(new(appHost, "Microsoft.NET.Sdk", ["MultiDc.Aspire.Hosting"]), "apphost");
     }
 }
