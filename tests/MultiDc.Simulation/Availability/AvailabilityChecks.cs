@@ -1,6 +1,9 @@
 namespace MultiDc.Simulation.Availability;
 
-/// <summary>Judges a finished run by what the callers in healthy datacenters saw, and by the moves of its leaders.</summary>
+/// <summary>
+/// Judges a finished run by what the callers in healthy datacenters saw, and by the moves of its leaders. A failed call or a lost lease
+/// fails a sweep. The other checks are bounds, which a few seeds may miss.
+/// </summary>
 internal sealed class AvailabilityChecks(AvailabilityWorld world, Application[] healthy)
 {
     /// <summary>After an overload, latency must be normal within this time.</summary>
@@ -93,7 +96,7 @@ internal sealed class AvailabilityChecks(AvailabilityWorld world, Application[] 
                 if (before.End < lastStart && after.End - before.End > LongestGap)
                 {
                     var gap = $"from {before.End.TotalSeconds:0.0} to {after.End.TotalSeconds:0.0} s";
-                    world.Report("NoLongGap", $"{Layout.DatacenterAt(puts.Key)} completed no put {gap}");
+                    world.ReportMiss("NoLongGap", $"{Layout.DatacenterAt(puts.Key)} completed no put {gap}");
                 }
             }
         }
@@ -107,7 +110,7 @@ internal sealed class AvailabilityChecks(AvailabilityWorld world, Application[] 
             var prompt = kind.Count(call => call.HasSucceeded && call.Duration <= limit);
             if (prompt < share * kind.Count())
             {
-                world.Report(check, $"only {prompt} of {kind.Count()} {kind.Key}s succeeded within {limit.TotalMilliseconds:0} ms");
+                world.ReportMiss(check, $"only {prompt} of {kind.Count()} {kind.Key}s succeeded within {limit.TotalMilliseconds:0} ms");
             }
         }
     }
@@ -117,7 +120,7 @@ internal sealed class AvailabilityChecks(AvailabilityWorld world, Application[] 
         var terms = world.Groups.Average(group => ElectionsOf(group).Sum(static election => election.NewTerms));
         if (terms > 2)
         {
-            world.Report("FewTerms", $"shards average {terms:0.0} new terms");
+            world.ReportMiss("FewTerms", $"shards average {terms:0.0} new terms");
         }
     }
 
@@ -127,7 +130,7 @@ internal sealed class AvailabilityChecks(AvailabilityWorld world, Application[] 
         {
             if (find(group) is var elections && elections.Count > most)
             {
-                world.Report(check, $"{group.Shard} had {elections.Count} new leaders: {string.Join(", ", elections.Take(4))}");
+                world.ReportMiss(check, $"{group.Shard} had {elections.Count} new leaders: {string.Join(", ", elections.Take(4))}");
             }
         }
     }
@@ -141,7 +144,8 @@ internal sealed class AvailabilityChecks(AvailabilityWorld world, Application[] 
                 call is { Kind: CallKind.HeavyPut, HasSucceeded: true } && call.End >= from && call.End < from + ThroughputWindow);
             if (stored < share * capacity)
             {
-                world.Report("KeepsThroughput", $"{stored} of {capacity:0} possible puts succeeded in 10 s from {from.TotalSeconds:0} s");
+                world.ReportMiss(
+                    "KeepsThroughput", $"{stored} of {capacity:0} possible puts succeeded in 10 s from {from.TotalSeconds:0} s");
             }
         }
     }

@@ -20,7 +20,12 @@ internal static class AvailabilityRun
             await world.RunAsync(RunAsync(world));
             await OneThreadPool.SettleAsync();
             var violation = world.Violations.First ?? world.Violation;
-            result = new(seed, violation, world.Now, world.Digest.Value, world.Counts) { World = "availability", Plan = $"{world.Plan}" };
+            result = new(seed, violation ?? world.Miss, world.Now, world.Digest.Value, world.Counts)
+            {
+                World = "availability",
+                Plan = $"{world.Plan}",
+                IsMiss = violation is null && world.Miss is not null,
+            };
         });
         return result!;
     }

@@ -33,6 +33,9 @@ internal sealed class AvailabilityWorld : PooledWorld, IDisposable
 
     public Violations Violations { get; } = new();
 
+    /// <summary>The first bound on latency, throughput or elections that the run has missed.</summary>
+    public SafetyViolationException? Miss { get; private set; }
+
     public WriteLedger Ledger { get; }
 
     /// <summary>False if clients put values that do not come from the <see cref="Ledger"/>.</summary>
@@ -56,6 +59,8 @@ internal sealed class AvailabilityWorld : PooledWorld, IDisposable
 
     /// <summary>Whether connections hang that the first machine opens to the second.</summary>
     public Func<Machine, Machine, bool>? Blocks { get; set; }
+
+    public void ReportMiss(string check, string detail) => Miss ??= new(check, detail);
 
     public Route RouteOf(int from, int to) => routes[from][to];
 

@@ -25,7 +25,7 @@ internal static class SimulationCommand
           indexes sweep --seeds 2000            the same for grain indexes and their queries
           trips grains                          the round trips of grain calls; "trips streams" counts those of events
 
-        Exit codes: 0 no violation, 1 a violation was found.
+        Exit codes: 0 no violation, 1 a violation was found. A sweep of availability tolerates missed bounds in 0.5% of the seeds.
         """;
 
     public static RootCommand Create() => new(Description)

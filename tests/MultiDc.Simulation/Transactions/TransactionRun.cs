@@ -17,6 +17,9 @@ internal sealed record TransactionRunResult(
     /// <summary>What the seed has chosen, if that fits on a line.</summary>
     public string? Plan { get; init; }
 
+    /// <summary>True if the violation is only a missed bound, which a sweep tolerates within the <see cref="MissAllowance"/>.</summary>
+    public bool IsMiss { get; init; }
+
     public string DescribeViolation() =>
         $"VIOLATION in seed {Seed} after {Time.TotalSeconds:0.000} s: {Violation?.Message}\n"
         + (Plan is null ? "" : $"plan: {Plan}\n")

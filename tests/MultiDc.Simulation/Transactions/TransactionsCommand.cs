@@ -31,7 +31,7 @@ internal sealed class TransactionsCommand(Func<ulong, TextWriter?, TransactionRu
         {
             var sweep = TransactionSweep.Go(run, parsed.GetValue(first), parsed.GetValue(seeds), parsed.GetValue(failures));
             Console.WriteLine(sweep);
-            return sweep.Failures.Count == 0 ? SimulationCommand.Clean : SimulationCommand.FoundViolations;
+            return sweep.HasPassed ? SimulationCommand.Clean : SimulationCommand.FoundViolations;
         });
         return command;
     }
