@@ -10,7 +10,22 @@ internal sealed partial class RaftNode
     /// Hands the leadership to a full voter (§3.10). The transfer is given up after one election timeout. Returns false if this replica
     /// does not lead, or the target may not.
     /// </summary>
-    public bool TransferLeadership(ReplicaId to) => BeginTransfer(to, timeouts: 1);
+    public bool TransferLeadership(ReplicaId to)
+    {
+        Wake();
+        if (leadership is not { } leading || !Configuration.IsVoter(to) || Configuration.IsWitness(to))
+        {
+            return false;
+        }
+
+        if (to != Id && to != leading.Transfer.Target)
+        {
+            leading.Transfer.Begin(to);
+            HandOverWhenCaughtUp(leading);
+        }
+
+        return true;
+    }
 
     /// <summary>
     /// Hands the leadership to the replica that can take over soonest. This is for a leader that is about to stop, so that its group need
@@ -21,14 +36,12 @@ internal sealed partial class RaftNode
 
     /// <summary>The same, for a leader that can stay. It considers only replicas that have caught up and that the host accepts.</summary>
     /// <param name="isEligible">Whether the host accepts a replica as the next leader.</param>
-    /// <param name="timeouts">The number of election timeouts after which the transfer is given up. Proposals wait until then.</param>
-    public bool HandOverLeadership(Predicate<ReplicaId> isEligible, int timeouts)
+    public bool HandOverLeadership(Predicate<ReplicaId> isEligible)
     {
         ArgumentNullException.ThrowIfNull(isEligible);
-        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(timeouts);
         return leadership is { } leading
             && FindSuccessor(leading, id => isEligible(id) && leading.Followers.IsCaughtUp(id)) is { IsNone: false } successor
-            && BeginTransfer(successor, timeouts);
+            && TransferLeadership(successor);
     }
 
     /// <summary>
@@ -64,23 +77,6 @@ internal sealed partial class RaftNode
 
         Hit(RaftProbe.MovedToPreferredLeader);
         return target;
-    }
-
-    private bool BeginTransfer(ReplicaId to, int timeouts)
-    {
-        Wake();
-        if (leadership is not { } leading || !Configuration.IsVoter(to) || Configuration.IsWitness(to))
-        {
-            return false;
-        }
-
-        if (to != Id && to != leading.Transfer.Target)
-        {
-            leading.Transfer.Begin(to, timeouts);
-            HandOverWhenCaughtUp(leading);
-        }
-
-        return true;
     }
 
     /// <summary>Called at every answer of a follower, because the request to campaign may be lost.</summary>

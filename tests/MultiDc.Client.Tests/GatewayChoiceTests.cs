@@ -42,14 +42,6 @@ public sealed class GatewayChoiceTests
     }
 
     [Fact]
-    public void One_whose_answers_are_late_is_left_only_after_many_unanswered_calls()
-    {
-        time.Advance(TimeSpan.FromMinutes(1));
-        choice.NoteLateAnswer();
-        Assert.Equal(127, Enumerable.Range(0, 200).First(_ => choice.NoteUnanswered(up.Contains)));
-    }
-
-    [Fact]
     public void One_that_answers_pings_but_leaves_calls_unanswered_is_left()
     {
         Assert.Equal(0, Choose());

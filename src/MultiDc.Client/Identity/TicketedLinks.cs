@@ -89,8 +89,6 @@ internal sealed class TicketedLink(IDatacenterLink inner, ITicketSource tickets)
 
     public void NoteUnanswered() => inner.NoteUnanswered();
 
-    public void NoteLateAnswer() => inner.NoteLateAnswer();
-
     public bool TryGetGrain<TGrain>(string key, [NotNullWhen(true)] out TGrain? grain)
         where TGrain : class, IGrainWithStringKey
     {

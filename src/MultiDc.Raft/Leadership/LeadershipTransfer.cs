@@ -26,10 +26,10 @@ internal sealed class LeadershipTransfer(int electionTimeoutTicks)
     /// <summary>Whether the leader may begin a transfer without being asked.</summary>
     public bool MayMove => ticksUntilMove == 0 && !IsUnderWay;
 
-    public void Begin(ReplicaId target, int timeouts)
+    public void Begin(ReplicaId target)
     {
         Target = target;
-        ticksLeft = timeouts * electionTimeoutTicks;
+        ticksLeft = electionTimeoutTicks;
     }
 
     public void End() => Target = ReplicaId.None;

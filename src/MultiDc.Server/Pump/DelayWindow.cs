@@ -21,12 +21,10 @@ internal sealed class DelayWindow
     }
 
     /// <summary>Returns the shortest delay if the samples cover too little time, and zero if there are none.</summary>
-    /// <param name="now">The time.</param>
-    /// <param name="margin">A delay counts even if it covers this much less than the worst tenth of the window.</param>
-    public TimeSpan Read(TimeSpan now, TimeSpan margin = default)
+    public TimeSpan Read(TimeSpan now)
     {
         ForgetOld(now);
-        var covered = margin;
+        var covered = TimeSpan.Zero;
         foreach (var sample in samples)
         {
             covered += sample.Covered;

@@ -14,9 +14,6 @@ internal interface ISuspicions
     /// <summary>True if clients should not wait for this silo's followers.</summary>
     bool IsDegraded => Fitness == Fitness.Degraded;
 
-    /// <summary>True if this silo is degraded or recovering because of its network, and not its disk or process.</summary>
-    bool HasSlowNetwork { get; }
-
     /// <summary>True if the load makes this silo slow, so that its leaders would be no quicker elsewhere.</summary>
     bool KeepsLeaders { get; }
 

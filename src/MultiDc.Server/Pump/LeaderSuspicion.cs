@@ -7,13 +7,8 @@ namespace MultiDc.Server.Pump;
 /// </summary>
 internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, MemberFitness members)
 {
-    // Writes wait during an attempt to replace a degraded leader. It may keep failing, or a silo of release 0.5.0 may keep handing the
-    // leadership back. So the number of election timeouts between attempts doubles.
-    private const int FirstPauseTimeouts = 3;
-    private const int LongestPauseTimeouts = 96;
-
-    // If a handover fails, the successor probably needs longer to catch up. Beside a witness, it cannot be elected in any other way.
-    private const int RepeatedHandoverTimeouts = 3;
+    // Writes wait during an attempt to replace a degraded leader, so a failed attempt is not repeated at once.
+    private const int PauseTimeouts = 3;
 
     // An election timer runs for up to two timeouts, and the other followers may begin to ignore the leader up to two timeouts later.
     private const int IgnoredTimeouts = 4;
@@ -22,13 +17,11 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
     private readonly WitnessDelay witnessDelay = new(node, setup.Node);
     private Term ignoredTerm;
     private int ignoredTicksLeft;
-    private int pauseTimeouts;
-    private long ticksSinceAttempt;
+    private int pauseTicksLeft;
     private Term watchedTerm;
     private int ticksUnderDegradedLeader;
     private int successorWaitsTicks;
     private bool wasLastLeader;
-    private bool wasNeededForElection;
 
     // The leader's commit index when it last sent entries.
     private LogIndex? appendedCommit;
@@ -37,11 +30,7 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
     public int UneventfulTicks =>
         setup.Suspicions is not null && node.TicksUntilLeaderIsLate is { } ticks ? Math.Max(0, ticks - 1) : int.MaxValue;
 
-    private long TimeoutsSinceAttempt => ticksSinceAttempt / setup.Node.ElectionTimeoutTicks;
-
-    private bool IsRetry => pauseTimeouts > 0 && TimeoutsSinceAttempt < 2 * LongestPauseTimeouts;
-
-    private bool MayAttempt => TimeoutsSinceAttempt >= pauseTimeouts;
+    private bool MayAttempt => pauseTicksLeft == 0;
 
     private bool HasOneSuccessor => node.Configuration.Voters.Length - node.Configuration.Witnesses.Length == 2;
 
@@ -88,7 +77,7 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
     /// <summary>Begins a handover before the replica stops. Returns false if it does not lead, or if no other replica can.</summary>
     public bool HandOverBeforeStop()
     {
-        if (HandOverToFittest(timeouts: 1) || node.HandOverLeadership(id => members.Of(id) == Fitness.Degraded, timeouts: 1))
+        if (HandOverToFittest() || HandOverTo(Fitness.Degraded))
         {
             return true;
         }
@@ -107,18 +96,13 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
         var own = suspicions.Fitness;
         wasLastLeader = node.Leader.IsNone ? wasLastLeader : node.Leader == node.Id;
 
-        if (node.Role == RaftRole.Leader)
-        {
-            wasNeededForElection = HasOneSuccessor && (node.Configuration.Witnesses.IsEmpty || IsWitnessAheadOfSuccessor());
-        }
-
-        // A leader that has lost its majority would probably lose it again, so it waits, unless the others cannot win without it.
+        // A leader that has lost its majority would probably lose it again.
         var hasSteppedDown = wasLastLeader && node.Leader.IsNone;
-        node.CampaignsLast = (own != Fitness.Healthy || hasSteppedDown) && !(wasLastLeader && wasNeededForElection);
+        node.CampaignsLast = own != Fitness.Healthy || hasSteppedDown;
         successorWaitsTicks = Math.Max(0, successorWaitsTicks - ticks);
-        ticksSinceAttempt += ticks;
+        pauseTicksLeft = Math.Max(0, pauseTicksLeft - ticks);
         ignoredTicksLeft = Math.Max(0, ignoredTicksLeft - ticks);
-        witnessDelay.CountTicks(ticks, own);
+        witnessDelay.CountTicks(ticks);
         lagging.CountTicks(ticks);
         if (node.Role != RaftRole.Leader)
         {
@@ -126,7 +110,7 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
         }
         else if (own == Fitness.Degraded)
         {
-            HandOver(suspicions);
+            HandOver();
         }
         else if (own == Fitness.Stopping && !node.IsHandingOver)
         {
@@ -135,49 +119,20 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
         }
     }
 
-    private bool IsWitnessAheadOfSuccessor()
+    private void NoteAttempt() => pauseTicksLeft = PauseTimeouts * setup.Node.ElectionTimeoutTicks;
+
+    private void HandOver()
     {
-        var group = node.Configuration;
-        var successor = group.Voters.FirstOrDefault(id => id != node.Id && !group.IsWitness(id));
-        foreach (var witness in group.Witnesses)
-        {
-            if (node.MatchOf(witness) > (node.MatchOf(successor) ?? LogIndex.Zero))
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
-
-    private void NoteAttempt()
-    {
-        pauseTimeouts = IsRetry ? Math.Clamp(2 * pauseTimeouts, FirstPauseTimeouts, LongestPauseTimeouts) : FirstPauseTimeouts;
-        ticksSinceAttempt = 0;
-    }
-
-    private void HandOver(ISuspicions suspicions)
-    {
-        if (!MayAttempt || node.IsHandingOver)
-        {
-            return;
-        }
-
-        // The other silos of this datacenter use the same links, even if they have not noticed yet that these are slow.
-        var timeouts = IsRetry ? RepeatedHandoverTimeouts : 1;
-        if ((suspicions.HasSlowNetwork && HandOverToOtherDatacenter(timeouts)) || HandOverToFittest(timeouts))
+        if (MayAttempt && !node.IsHandingOver && HandOverToFittest())
         {
             NoteAttempt();
             PumpLog.LeavingDegradedSilo(setup.Logger, setup.Sender.Address);
         }
     }
 
-    private bool HandOverToOtherDatacenter(int timeouts) => node.HandOverLeadership(
-        id => members.Of(id) == Fitness.Healthy && setup.Members.DatacenterOf(id) != setup.Sender.Address.Datacenter, timeouts);
+    private bool HandOverToFittest() => HandOverTo(Fitness.Healthy) || HandOverTo(Fitness.Doubtful);
 
-    private bool HandOverToFittest(int timeouts) =>
-        node.HandOverLeadership(id => members.Of(id) == Fitness.Healthy, timeouts)
-        || node.HandOverLeadership(id => members.Of(id) == Fitness.Doubtful, timeouts);
+    private bool HandOverTo(Fitness fitness) => node.HandOverLeadership(id => members.Of(id) == fitness);
 
     private void WatchLeader(ISuspicions suspicions, int ticks)
     {
@@ -201,7 +156,7 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
         var isLeaderMissed = successorWaitsTicks > 0 && members.Of(node.Leader) != Fitness.Healthy && mayJudgeLeader;
         var isLeaderSlow =
             ticksUnderDegradedLeader > setup.Node.ElectionTimeoutTicks || suspicions.IsCongested(datacenter) || isLeaderMissed;
-        if (node.TicksUntilLeaderIsLate == 0 && (isLeaderDegraded || suspicions.IsSuspected(datacenter)))
+        if (node.TicksUntilLeaderIsLate == 0 && suspicions.IsSuspected(datacenter))
         {
             PumpLog.Suspected(setup.Logger, setup.Sender.Address, datacenter);
             node.ForgetLeader();

@@ -85,9 +85,7 @@ internal sealed class PendingProposals(TimeProvider time, SiloLoad? load)
             if (request.Write is { } write && request.ProposedAs!.Value.Term == writesTerm && writes.Remove(write, out var open))
             {
                 writeBytes -= WriteWindow.SizeOf(open.Request.WaitingBytes);
-                var took = time.GetElapsedTime(open.ProposedAt);
-                window.Note(took, open.BytesInProgress);
-                load?.NoteCommit(took, open.BytesInProgress);
+                window.Note(time.GetElapsedTime(open.ProposedAt), open.BytesInProgress);
             }
             else if (request.OpeningId is { } opening && request.ProposedAs!.Value.Term == writesTerm)
             {

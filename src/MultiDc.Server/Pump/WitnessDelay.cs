@@ -1,9 +1,7 @@
-using MultiDc.Server.Basics;
-
 namespace MultiDc.Server.Pump;
 
 /// <summary>
-/// Makes a leader wait longer for a silent follower when the fault is probably its own: its silo is slow, or the witness answers late too.
+/// Makes a leader wait longer for a silent follower when the witness answers late too, because the fault is then probably its own.
 /// If the witness stood in, it would refuse to elect that follower until the follower had caught up over the leader's bad link.
 /// Only the pump's own turns use this class.
 /// </summary>
@@ -24,7 +22,7 @@ internal sealed class WitnessDelay(RaftNode node, RaftNodeOptions options)
         }
     }
 
-    public void CountTicks(int ticks, Fitness own)
+    public void CountTicks(int ticks)
     {
         if (node.Role != RaftRole.Leader || node.Configuration.Witnesses.IsEmpty)
         {
@@ -42,7 +40,6 @@ internal sealed class WitnessDelay(RaftNode node, RaftNodeOptions options)
             unsteadyTicksLeft = UnsteadyTimeouts * options.ElectionTimeoutTicks;
         }
 
-        var doubtsOwnLinks = own != Fitness.Healthy || unsteadyTicksLeft > 0;
-        node.WitnessDelayTimeouts = doubtsOwnLinks ? LongTimeouts : 1;
+        node.WitnessDelayTimeouts = unsteadyTicksLeft > 0 ? LongTimeouts : 1;
     }
 }

@@ -77,18 +77,6 @@ public sealed class ClientLinkTests
     }
 
     [Theory]
-    [InlineData(900, false)]
-    [InlineData(1000, true)]
-    public void A_single_long_silence_makes_a_link_unsteady_for_a_short_time(int silenceMs, bool isUnsteady)
-    {
-        var stalls = new LinkStalls();
-        var now = TimeSpan.FromSeconds(10);
-        stalls.NoteAnswer(TimeSpan.FromMilliseconds(silenceMs), TimeSpan.FromMilliseconds(30), now);
-        Assert.Equal(isUnsteady, stalls.IsUnsteady(now + TimeSpan.FromSeconds(4)));
-        Assert.False(stalls.IsUnsteady(now + LinkStalls.Probation));
-    }
-
-    [Theory]
     [InlineData(30, true)]
     [InlineData(1, false)]
     [InlineData(null, false)]

@@ -18,7 +18,7 @@ public sealed class LeadershipTransferTests
     public void A_transfer_is_given_up_after_an_election_timeout_and_the_next_move_takes_twenty()
     {
         Tick(5 * T);
-        transfer.Begin(new(2), timeouts: 1);
+        transfer.Begin(new(2));
         Assert.False(transfer.MayMove);
         Assert.False(Tick(T - 1));
         Assert.True(transfer.IsUnderWay);
@@ -31,17 +31,9 @@ public sealed class LeadershipTransferTests
     }
 
     [Fact]
-    public void A_transfer_can_be_given_several_election_timeouts()
-    {
-        transfer.Begin(new(2), timeouts: 3);
-        Assert.False(Tick((3 * T) - 1));
-        Assert.True(Tick(1));
-    }
-
-    [Fact]
     public void That_a_target_was_told_to_campaign_outlasts_the_transfer()
     {
-        transfer.Begin(new(2), timeouts: 1);
+        transfer.Begin(new(2));
         transfer.AskForElection();
         transfer.End();
         Assert.Equal((false, true), (transfer.IsUnderWay, transfer.HasAskedForElection));

@@ -62,18 +62,6 @@ public sealed class HealthMonitorTests
         Assert.Equal(Fitness.Degraded, silos["a"].Monitor.Fitness);
     }
 
-    [Theory]
-    [InlineData(150, false, true)]
-    [InlineData(150, true, false)]
-    [InlineData(300, true, true)]
-    public void A_backlog_of_writes_explains_only_a_short_delay_of_the_network(int delayMs, bool hasBacklog, bool isDegraded)
-    {
-        var silos = new MonitoredSilos { Delay = (from, to) => from == "a" || to == "a" ? delayMs : 0 };
-        silos["a"].HasBacklog = hasBacklog;
-        silos.Run(10);
-        Assert.Equal(isDegraded, silos.Blamed.Contains("a"));
-    }
-
     [Fact]
     public void A_degraded_neighbor_does_not_delay_the_verdict_on_a_hung_disk()
     {
@@ -220,7 +208,7 @@ public sealed class HealthMonitorTests
     [Theory]
     [InlineData(0.4, 0.1, true)]
     [InlineData(0.3, 1.2, true)]
-    [InlineData(0.5, 19.5, true)]
+    [InlineData(0.6, 19.4, true)]
     [InlineData(0.2, 60, false)]
     public void Pauses_count_if_they_fill_a_tenth_of_the_time(double paused, double running, bool isDegraded)
     {

@@ -283,39 +283,6 @@ public sealed class LeaderSuspicionTests
         Assert.Equal(leader.Pump!.Status.Last, successor.Pump!.Status.Last);
     }
 
-    [Fact]
-    public void A_degraded_leader_that_has_stepped_down_does_not_wait_longer_for_its_only_successor()
-    {
-        using var group = new PumpGroup(nodeOptions: Node, witnesses: 1, hasSuspicions: true);
-        var leader = group.ElectLeader();
-        CommitWithoutSuccessor(group);
-        leader.Suspicions.Fitness = Fitness.Degraded;
-        AssertReturnsPromptly(group, leader);
-    }
-
-    [Fact]
-    public void A_leader_that_has_stepped_down_does_not_wait_longer_for_a_successor_that_never_answered()
-    {
-        using var group = new PumpGroup(nodeOptions: Node, witnesses: 1, hasSuspicions: true);
-        var lost = group.ElectLeader();
-        var leader = group.Followers[0];
-        group.Network.CutOff.Add(lost.Address.Datacenter);
-        group.Tick(6 * Timeout);
-        Assert.Equal(leader.Address.Place, leader.Pump!.Status.Leader);
-        AssertReturnsPromptly(group, leader);
-    }
-
-    [Fact]
-    public void A_leader_that_has_stepped_down_does_not_wait_longer_in_a_group_of_two()
-    {
-        using var group = new PumpGroup(size: 2, nodeOptions: Node, hasSuspicions: true);
-        var leader = group.ElectLeader();
-        var session = group.OpenSession(leader);
-        group.Network.CutOff.Add(leader.Address.Datacenter);
-        _ = PumpGroup.Propose(leader, Writes.Put(session, 1, "k", "v"));
-        AssertReturnsPromptly(group, leader);
-    }
-
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -347,19 +314,18 @@ public sealed class LeaderSuspicionTests
     }
 
     [Fact]
-    public void Handovers_become_rare_if_the_leadership_keeps_coming_back()
+    public void A_leader_whose_handover_has_failed_accepts_writes_before_it_tries_again()
     {
         using var group = NewGroup(Node);
-        var sick = group.ElectLeader();
-        var first = sick.Pump!.Status.Term;
-        sick.Suspicions.Fitness = Fitness.Degraded;
-        for (var i = 0; i < 100; i++)
-        {
-            group.Tick(5 * Timeout);
-            group.Settled(group.ElectLeader().Pump!.TransferLeadershipAsync(sick.Id));
-        }
+        var leader = group.ElectLeader();
+        var session = group.OpenSession(leader);
+        group.Network.Rule = static parcel => parcel.Message is TimeoutNowRequest ? Fate.Drop : Fate.Deliver;
 
-        Assert.InRange(sick.Pump.Status.Term.Value - first.Value, 2UL, 50UL);
+        // A degraded follower does not leave its leader, so these two remain a majority.
+        leader.Suspicions.Fitness = group.Followers[1].Suspicions.Fitness = Fitness.Degraded;
+        group.Tick(2 * Timeout);
+
+        Assert.IsType<Applied>(group.Put(leader, session, 1, "k", "v"));
     }
 
     [Fact]
@@ -400,21 +366,6 @@ public sealed class LeaderSuspicionTests
     {
         replica.Suspicions.Fitness = Fitness.Stopping;
         _ = replica.Pump!.HandOverLeadershipAsync();
-    }
-
-    // Cuts the leader off until it steps down. With the additional wait, its next campaign would take at least two election timeouts.
-    private static void AssertReturnsPromptly(PumpGroup group, Replica leader)
-    {
-        group.Network.CutOff.Add(leader.Address.Datacenter);
-        for (var i = 0; i < 3 * Timeout && leader.Pump!.Status.Leader is not null; i++)
-        {
-            group.Tick(1);
-        }
-
-        Assert.Null(leader.Pump!.Status.Leader);
-        group.Network.CutOff.Remove(leader.Address.Datacenter);
-        group.Tick((2 * Timeout) - 1);
-        Assert.Equal(leader.Address.Place, leader.Pump.Status.Leader);
     }
 
     private static void CommitWithoutSuccessor(PumpGroup group)

@@ -12,8 +12,6 @@ internal sealed class SetSuspicions : ISuspicions
 
     public Fitness Fitness { get; set; }
 
-    public bool HasSlowNetwork { get; set; }
-
     public bool KeepsLeaders { get; set; }
 
     public bool IsSuspected(DatacenterId datacenter) => Suspected.Contains(datacenter);

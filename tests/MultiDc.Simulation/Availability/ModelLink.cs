@@ -51,8 +51,6 @@ internal sealed class ModelLink : IDatacenterLink
 
     public void NoteUnanswered() => choice.NoteUnanswered(isUp);
 
-    public void NoteLateAnswer() => choice.NoteLateAnswer();
-
     public bool TryGetGrain<TGrain>(string key, [NotNullWhen(true)] out TGrain? grain)
         where TGrain : class, IGrainWithStringKey
     {

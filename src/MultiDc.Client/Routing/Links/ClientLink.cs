@@ -44,8 +44,6 @@ internal sealed class ClientLink(DatacenterId datacenter, IDatacenterLink? own, 
 
     public void NoteUnanswered() => Way?.NoteUnanswered();
 
-    public void NoteLateAnswer() => Way?.NoteLateAnswer();
-
     public bool TryGetGrain<TGrain>(string key, [NotNullWhen(true)] out TGrain? grain)
         where TGrain : class, IGrainWithStringKey
     {

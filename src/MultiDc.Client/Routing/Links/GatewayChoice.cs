@@ -14,9 +14,6 @@ internal sealed class GatewayChoice(int[] order, TimeProvider time)
     /// </summary>
     private const int MaxUnanswered = 8;
 
-    /// <summary>While late answers arrive, calls are probably slow rather than lost, and a change would only send them all again.</summary>
-    private const int MaxUnansweredWhileSlow = 128;
-
     /// <summary>For this time after a change, unanswered calls may still belong to the previous gateway.</summary>
     private static readonly TimeSpan LeftOver = TimeSpan.FromSeconds(5);
 
@@ -24,7 +21,6 @@ internal sealed class GatewayChoice(int[] order, TimeProvider time)
     private volatile bool hasFirstAnswered;
     private volatile int current = order[0];
     private int unanswered;
-    private long? lateAt;
     private long changedAt = time.GetTimestamp();
 
     /// <summary>
@@ -71,22 +67,12 @@ internal sealed class GatewayChoice(int[] order, TimeProvider time)
         return chosen;
     }
 
-    /// <summary>Reports that a call was answered after it had begun to look lost.</summary>
-    public void NoteLateAnswer()
-    {
-        lock (gate)
-        {
-            lateAt = time.GetTimestamp();
-        }
-    }
-
     /// <summary>Reports a call without an answer. True if calls use another gateway from now on.</summary>
     public bool NoteUnanswered(Func<int, bool> isUp)
     {
         lock (gate)
         {
-            var isSlow = lateAt is { } at && time.GetElapsedTime(at) < LeftOver;
-            if (time.GetElapsedTime(changedAt) < LeftOver || ++unanswered < (isSlow ? MaxUnansweredWhileSlow : MaxUnanswered))
+            if (time.GetElapsedTime(changedAt) < LeftOver || ++unanswered < MaxUnanswered)
             {
                 return false;
             }

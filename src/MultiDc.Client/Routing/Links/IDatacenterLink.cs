@@ -64,11 +64,6 @@ public interface IDatacenterLink
     {
     }
 
-    /// <summary>Reports that a call was answered after it had begun to look lost.</summary>
-    internal void NoteLateAnswer()
-    {
-    }
-
     /// <summary>
     /// Raised on a thread of the pool when a connection was closed, and no gateway of the datacenter answers any more. Usually the other
     /// side has closed it, because its processes are gone. This is a hint, like <see cref="IsUp"/>. Never raised for a datacenter of this

@@ -10,14 +10,11 @@ internal sealed class LinkStalls
 {
     public static readonly TimeSpan Memory = TimeSpan.FromSeconds(30);
 
-    /// <summary>How long a link must answer again after a single long silence.</summary>
+    /// <summary>How long a link counts as unsteady after a ping has timed out.</summary>
     public static readonly TimeSpan Probation = TimeSpan.FromSeconds(5);
 
     // TCP waits at least 200 ms before it retransmits.
     private static readonly TimeSpan Stall = TimeSpan.FromMilliseconds(180);
-
-    // TCP doubles that wait each time, which can turn many short cuts into one silence.
-    private static readonly TimeSpan LongSilence = TimeSpan.FromSeconds(1);
 
     private TimeSpan? lastAt;
     private long unsteadyUntilTicks = long.MinValue;
@@ -25,7 +22,7 @@ internal sealed class LinkStalls
     /// <summary>Lets callers skip the clock for a link that has always been steady.</summary>
     public bool WasEverUnsteady => Volatile.Read(ref unsteadyUntilTicks) != long.MinValue;
 
-    /// <summary>True if the link has stalled twice recently, or has just come back from a long silence.</summary>
+    /// <summary>True if the link has stalled twice recently, or a ping has just timed out.</summary>
     public bool IsUnsteady(TimeSpan now) => now.Ticks < Volatile.Read(ref unsteadyUntilTicks);
 
     /// <summary>A link that has answered until now has fallen silent. Its neighbors to the same datacenter probably have too.</summary>
@@ -56,10 +53,6 @@ internal sealed class LinkStalls
         if (now - silence - lastAt < Memory)
         {
             Volatile.Write(ref unsteadyUntilTicks, (now + Memory).Ticks);
-        }
-        else if (silence >= LongSilence)
-        {
-            Volatile.Write(ref unsteadyUntilTicks, (now + Probation).Ticks);
         }
 
         lastAt = now;

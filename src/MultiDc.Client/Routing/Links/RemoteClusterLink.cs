@@ -168,8 +168,6 @@ internal sealed partial class RemoteClusterLink : IDatacenterLink, IAsyncDisposa
         }
     }
 
-    public void NoteLateAnswer() => choice.NoteLateAnswer();
-
     private GatewayClient Choose() => gateways[choice.Choose(isUp, wasReached, isUpAndSteady)];
 
     [LoggerMessage(

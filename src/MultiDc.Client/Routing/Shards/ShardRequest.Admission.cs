@@ -61,18 +61,13 @@ internal sealed partial class ShardRequest
             return;
         }
 
-        var took = Elapsed - attempt.SentAt;
-        if (verdict.IsDecisive && took > attempt.Rules.Usual && !attempt.HasLostRoute)
-        {
-            attempt.Link.NoteLateAnswer();
-        }
-
         if (isAside || Admission is null)
         {
             return;
         }
 
         // Distance is no overload. Most answers are early, and need no look at the followers.
+        var took = Elapsed - attempt.SentAt;
         var prompt = (options.AttemptTimeout / 4) + attempt.Rules.RoundTrip;
         if (took > prompt)
         {

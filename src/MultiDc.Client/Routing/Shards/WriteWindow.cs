@@ -14,9 +14,6 @@ internal sealed class WriteWindow(Func<TimeSpan>? findTarget = null)
 
     // So little data is not the cause of a delay, and limiting it would only make a slow disk's flushes smaller.
     private const double AlwaysAllowedBytes = 32 * 1024;
-
-    // The delay may come from the distance instead of a queue, so the first limit leaves room for a burst.
-    private const double FirstAllowedBytes = 128 * 1024;
     private const int OverheadBytes = 256;
     private const double Smoothing = 0.25;
     private static readonly TimeSpan Prompt = LongestTarget / 10;
@@ -46,14 +43,10 @@ internal sealed class WriteWindow(Func<TimeSpan>? findTarget = null)
         // By Little's law, this many bytes in progress would take the target time.
         var target = findTarget?.Invoke() ?? LongestTarget;
         var fitting = Math.Max(bytesInProgress * (target / took), AlwaysAllowedBytes);
-        if (double.IsPositiveInfinity(limit) && took <= target)
+        if (double.IsPositiveInfinity(limit) || took > target / 2)
         {
-            // By the time that a write has taken the target time, the queue behind it would be several times as long.
-            limit = Math.Max(fitting, FirstAllowedBytes);
-        }
-        else if (took > target / 2)
-        {
-            // Such a write has mostly waited in the queue, so it shows the capacity better than an earlier, quicker one.
+            // The first limit comes early, before a long queue has formed. A write that has mostly waited in the queue shows the capacity
+            // better than an earlier, quicker one.
             limit = fitting;
         }
         else

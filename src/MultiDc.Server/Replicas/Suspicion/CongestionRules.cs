@@ -31,14 +31,12 @@ internal static class CongestionRules
         var datacenters = peers.ToLookup(static peer => peer.Datacenter);
         foreach (var suspect in datacenters.Where(silos => own.ExcessTo(silos.Key) > limit && silos.All(IsLate)))
         {
-            // If the leaders have just left another datacenter, they may have brought the congestion with them.
-            var others = peers.Where(peer => peer.Datacenter != suspect.Key).ToList();
-            if (suspect.Any(static peer => peer.Report is { KeepsLeaders: true }) || others.Exists(HasJustRecovered))
+            if (suspect.Any(static peer => peer.Report is { KeepsLeaders: true }))
             {
                 continue;
             }
 
-            var agreeing = others.Where(peer => !IsLate(peer) && peer.Report?.ExcessTo(suspect.Key) > limit);
+            var agreeing = peers.Where(peer => peer.Datacenter != suspect.Key && !IsLate(peer) && peer.Report?.ExcessTo(suspect.Key) > limit);
             if (2 * (agreeing.DistinctBy(static peer => peer.Datacenter).Count() + 1) > datacenters.Count + 1)
             {
                 yield return suspect.Key;
@@ -46,7 +44,5 @@ internal static class CongestionRules
         }
 
         bool IsLate(PeerView peer) => peer.Lateness > settings.LeastExcess;
-
-        static bool HasJustRecovered(PeerView peer) => peer.Report?.Verdict is not null;
     }
 }

@@ -43,8 +43,6 @@ internal sealed class HealthMonitor(HealthSettings settings) : ISuspicions
 
     public bool IsDegraded => fitness == Fitness.Degraded;
 
-    public bool HasSlowNetwork => report.Verdict is { Cause: SlowPart.Network };
-
     public bool KeepsLeaders => keepsLeaders;
 
     /// <summary>This silo's answer to a ping.</summary>
@@ -90,8 +88,7 @@ internal sealed class HealthMonitor(HealthSettings settings) : ISuspicions
     /// <param name="links">All silos that this one pings.</param>
     /// <param name="store">The delays of its store.</param>
     /// <param name="now">The time. If more than a tick has passed, the process was paused.</param>
-    /// <param name="hasBacklog">See <see cref="SiloLoad.HasBacklog"/>.</param>
-    public HealthDuties Tick(IReadOnlyList<PeerLink> links, StoreDelay store, TimeSpan now, bool hasBacklog = false)
+    public HealthDuties Tick(IReadOnlyList<PeerLink> links, StoreDelay store, TimeSpan now)
     {
         lock (gate)
         {
@@ -101,7 +98,7 @@ internal sealed class HealthMonitor(HealthSettings settings) : ISuspicions
             var before = state.Verdict;
             var wasOverloaded = state.IsOverloaded;
             var answering = peers.FindAll(peer => peer.HasAnsweredRecently(now));
-            Judge(answering, store, hasBacklog, now);
+            Judge(answering, store, now);
 
             // A recovering silo has no leaders and so writes little. Without probes, it could miss a relapse.
             var isComparing = answering.Exists(peer => report.IsSlow || state.Verdict is not null || peer.Report is { IsSlow: true });
@@ -198,20 +195,16 @@ internal sealed class HealthMonitor(HealthSettings settings) : ISuspicions
         return newlyLate;
     }
 
-    private void Judge(List<PeerWatch> answering, StoreDelay store, bool hasBacklog, TimeSpan now)
+    private void Judge(List<PeerWatch> answering, StoreDelay store, TimeSpan now)
     {
         var links = MeasureLinks(now, out var network);
-
-        // A pause is measured up to a tick too short. Without the second tick, one that has degraded the silo could recur unnoticed.
-        var pause = pauses.Read(now, margin: state.Verdict is null ? settings.Tick : 2 * settings.Tick);
-        var own = new SiloDelays(store.Flush, store.Unfinished, pause, network);
+        var own = new SiloDelays(store.Flush, store.Unfinished, pauses.Read(now), network);
 
         // A silo without a report may be as slow as this one, but it is probably neither hung nor cut off.
         var assumed = own with { Unfinished = TimeSpan.Zero, Network = TimeSpan.Zero };
         var others = answering.ConvertAll(peer => new PeerDelays(
             peer.Peer.Datacenter, peer.Report?.Delays ?? assumed, now - peer.AskedAt, peer.Report?.Verdict is { IsRecovering: false }));
-        var judged = hasBacklog ? HealthRules.WithoutOwnQueue(own, settings) : own;
-        var slowness = HealthRules.Judge(judged, others, answering.Min(static peer => peer.Usual).GetValueOrDefault(), settings);
+        var slowness = HealthRules.Judge(own, others, answering.Min(static peer => peer.Usual).GetValueOrDefault(), settings);
         state.Observe(slowness, DescribeSurroundings(answering, slowness?.Cause, now), now);
 
         report = new(settings.Process, own, links)
