@@ -11,7 +11,7 @@ namespace MultiDc.Server.Access;
 /// <remarks>Every silo has an activation of its own, as with <c>PingGrain</c>.</remarks>
 [PreferLocalPlacement, GrainDirectory(SiloLocalGrainDirectory.Name), Immovable, Reentrant]
 internal sealed class AccessGrain(
-    AccessKeeper keeper, AccessGate gate, LoginHandler desk, TicketIssuer tickets, AuditLog audit, LoginClock time)
+    AccessKeeper keeper, TokenKeeper tokens, AccessGate gate, LoginHandler desk, TicketIssuer tickets, AuditLog audit, LoginClock time)
     : Grain, IAccessGrain
 {
     public Task<LoginChallenge> BeginLoginAsync() => Task.FromResult(desk.Begin());
@@ -57,7 +57,8 @@ internal sealed class AccessGrain(
         record => record.Without(user, keyspace, prefix),
         keeper.Administrators.Contains(user) ? $"'{user}' may do everything by the silos' configuration. Remove the user from "
             + "MultiDc:Access:Administrators in all silos first" : null,
-        record => KeptAccess.Describe(record, user, keyspace, prefix));
+        record => KeptAccess.Describe(record, user, keyspace, prefix),
+        tokensOf: keyspace is null && prefix is null ? user : null);
 
     private Caller Identify() => gate.Identify(null) with { Source = ClientAddresses.CurrentSource };
 
@@ -66,8 +67,10 @@ internal sealed class AccessGrain(
         prefix.Length is > 0 and < 8 && "multidc.".StartsWith(prefix, StringComparison.Ordinal)
             ? $"the prefix '{prefix}' would also cover all locks, because their keys begin with 'multidc.'. Use a longer one" : null;
 
+    // A token that outlived its user would gain whatever is later granted to that name. So the tokens of "tokensOf" are deleted too.
     private async Task<OperatorReply> ChangeAsync(
-        string what, Func<AccessRecord, AccessRecord> change, string? problem, Func<AccessRecord, string?>? warn = null)
+        string what, Func<AccessRecord, AccessRecord> change, string? problem, Func<AccessRecord, string?>? warn = null,
+        string? tokensOf = null)
     {
         var caller = Identify();
         if (gate.RequireAdministrator(caller, "change permissions") is { } refusal)
@@ -78,7 +81,14 @@ internal sealed class AccessGrain(
 
         string? warning = null;
         var refused = problem is null ? null : new Rejected(RejectionReason.InvalidArgument, problem);
-        var (outcome, hasChanged) = refused is not null ? (refused, false) : await keeper.ChangeAsync(record =>
+        var (outcome, hasChanged) = refused is not null
+            ? (refused, false)
+            : await keeper.ChangeAsync(ChangeRoles, tokensOf is null ? null : () => tokens.PlanAsync(RemoveTokens));
+        var reply = new OperatorReply(refused ?? (outcome is Applied ? null : outcome), hasChanged);
+        audit.Changed(caller, what, Refusals.Describe(reply));
+        return reply.Failure is null ? reply with { Warning = warning } : reply;
+
+        AccessRecord ChangeRoles(AccessRecord record)
         {
             var after = change(record);
             refused = record.HasAdministrator && !after.HasAdministrator && !keeper.Administrators.Any()
@@ -87,9 +97,8 @@ internal sealed class AccessGrain(
                 : null;
             warning = warn?.Invoke(after);
             return refused is null ? after : record;
-        });
-        var reply = new OperatorReply(refused ?? (outcome is Applied ? null : outcome), hasChanged);
-        audit.Changed(caller, what, Refusals.Describe(reply));
-        return reply.Failure is null ? reply with { Warning = warning } : reply;
+        }
+
+        TokenRecord RemoveTokens(TokenRecord record) => refused is null ? record.WithoutUser(tokensOf!) : record;
     }
 }

@@ -78,63 +78,88 @@ internal abstract partial class RecordKeeper<T>(
 
     /// <summary>Reads the record from the ring's shard, changes it and writes it back.</summary>
     /// <param name="change">Returns the same record if there is nothing to change.</param>
-    /// <returns>Applied if the record is as wanted now, and whether it was changed.</returns>
-    public async Task<(WriteResult Outcome, bool HasChanged)> ChangeAsync(Func<T, T> change)
+    /// <param name="along">Plans a change of another record, which is stored in the same write.</param>
+    /// <returns>Applied if the records are as wanted now, and whether any was changed.</returns>
+    public async Task<(WriteResult Outcome, bool HasChanged)> ChangeAsync(Func<T, T> change, Func<Task<RecordChange>>? along = null)
     {
         for (var attempt = 0; attempt < MaxChangeAttempts; attempt++)
         {
-            var read = await shards.Router.ReadAsync(ShardId.Ring, shards.RingPlaces, key, Patience);
-            if (read is not ReadServed { Entry: var entry })
+            List<RecordChange> plans = [await PlanAsync(change)];
+            if (along is not null)
             {
-                return (new Rejected(RejectionReason.Unavailable, ((ReadRejected)read).Detail), false);
+                plans.Add(await along());
             }
 
-            T before;
-            try
+            if (plans.Find(static plan => plan.Refusal is not null)?.Refusal is { } refusal)
             {
-                before = entry is null ? empty : Deserialize(entry.Value.Span);
-            }
-            catch (FormatException exception)
-            {
-                if (Known.Version == 0 || IsOfLaterFormat(entry!.Value.Span))
-                {
-                    return (new Rejected(RejectionReason.Unavailable, exception.Message), false);
-                }
-
-                // All silos go by the last good record. The next change repairs the stored one.
-                before = Known;
+                return (refusal, false);
             }
 
-            var after = change(before);
-            if (after.Version == before.Version)
+            var changes = plans.FindAll(static plan => plan.After is not null);
+            WriteResult outcome = new Applied(plans[0].Before?.ModifyRevision ?? default);
+            if (changes.Count > 0)
             {
-                Learn(before);
-                return (new Applied(entry?.ModifyRevision ?? default), false);
+                outcome = await shards.Router.WriteAsync(ShardId.Ring, shards.RingPlaces, RecordChange.Combine(changes), Patience);
             }
 
-            // The stored record may be an old one that was restored. Silos use only a newer one than they know.
-            after = after.WithVersion(Math.Max(after.Version, Known.Version + 1));
-            var text = Serialize(after);
-            if (DescribeExcess(after, text.Length) is { } full)
+            if (outcome is Rejected { Reason: RejectionReason.PreconditionFailed } or AppliedBatch { Succeeded: false })
             {
-                return (new Rejected(RejectionReason.LimitReached, full), false);
+                continue;
             }
 
-            var write = new CompareAndSetOperation(key, entry?.Value, text);
-            var written = await shards.Router.WriteAsync(ShardId.Ring, shards.RingPlaces, write, Patience);
-            if (written is not Rejected { Reason: RejectionReason.PreconditionFailed })
+            if (outcome is not Applied)
             {
-                if (written is Applied)
-                {
-                    Learn(after);
-                }
-
-                return (written, written is Applied);
+                return (outcome, false);
             }
+
+            plans.ForEach(static plan => plan.Learn());
+            return (outcome, changes.Count > 0);
         }
 
         var busy = $"{what} were changed by others {MaxChangeAttempts} times in a row. Try again";
         return (new Rejected(RejectionReason.Overloaded, busy), false);
+    }
+
+    /// <summary>Reads the record from the ring's shard, and plans its change without storing it.</summary>
+    public async Task<RecordChange> PlanAsync(Func<T, T> change)
+    {
+        var read = await shards.Router.ReadAsync(ShardId.Ring, shards.RingPlaces, key, Patience);
+        if (read is not ReadServed { Entry: var entry })
+        {
+            return RecordChange.Refused(RejectionReason.Unavailable, ((ReadRejected)read).Detail);
+        }
+
+        T before;
+        try
+        {
+            before = entry is null ? empty : Deserialize(entry.Value.Span);
+        }
+        catch (FormatException exception)
+        {
+            if (Known.Version == 0 || IsOfLaterFormat(entry!.Value.Span))
+            {
+                return RecordChange.Refused(RejectionReason.Unavailable, exception.Message);
+            }
+
+            // All silos go by the last good record. The next change repairs the stored one.
+            before = Known;
+        }
+
+        var after = change(before);
+        if (after.Version == before.Version)
+        {
+            return new(key, entry, null, () => Learn(before));
+        }
+
+        // The stored record may be an old one that was restored. Silos use only a newer one than they know.
+        after = after.WithVersion(Math.Max(after.Version, Known.Version + 1));
+        var text = Serialize(after);
+        if (DescribeExcess(after, text.Length) is { } full)
+        {
+            return RecordChange.Refused(RejectionReason.LimitReached, full);
+        }
+
+        return new(key, entry, text, () => Learn(after));
     }
 
     /// <summary>Gets each record that is newer than all before it.</summary>

@@ -25,10 +25,15 @@ internal sealed record TokenRecord(ulong Version, ImmutableArray<KeptToken> Toke
         Tokens.Any(one => one.Id == token.Id || one.Sha256 == token.Sha256) ? this : new(Version + 1, Tokens.Add(token));
 
     /// <summary>Without a token. The same record if it does not have it.</summary>
-    public TokenRecord Without(string id) =>
-        Tokens.RemoveAll(one => one.Id == id) is var left && left.Length < Tokens.Length ? new(Version + 1, left) : this;
+    public TokenRecord Without(string id) => Remove(one => one.Id == id);
+
+    /// <summary>Without the tokens of a user. The same record if the user has none.</summary>
+    public TokenRecord WithoutUser(string user) => Remove(one => one.User == user);
 
     public TokenRecord WithVersion(ulong version) => this with { Version = version };
+
+    private TokenRecord Remove(Predicate<KeptToken> match) =>
+        Tokens.RemoveAll(match) is var left && left.Length < Tokens.Length ? new(Version + 1, left) : this;
 }
 
 /// <summary>A token as silos keep it. The names of its members are stored.</summary>

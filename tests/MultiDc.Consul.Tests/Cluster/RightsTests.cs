@@ -189,7 +189,7 @@ public sealed class RightsTests(ThreeDatacenters at)
     {
         var user = await UserAsync("former", "kv/former/", AccessRight.Write);
         var session = await user.CreateSessionAsync();
-        await at.OperateAsync<IAccessGrain>(async grain => (await grain.RevokeAsync("former", null, null)).Failure);
+        await at.OperateAsync<IAccessGrain>(async grain => (await grain.RevokeAsync("former", "consul", null)).Failure);
         await user.UntilAsync("/v1/kv/former/k", "", "403 *");
         await Admin.RegisterAsync("""{"Name":"hidden","ID":"guessed"}""");
         var renewal = await user.PutAsync($"/v1/session/renew/{session}");
@@ -210,7 +210,7 @@ public sealed class RightsTests(ThreeDatacenters at)
         await Admin.GivenAsync("/v1/kv/secret", "old");
         var query = await at.Gateways["dc1"].BlockAsync($"/v1/kv/secret?raw&index={(await user.GetAsync("/v1/kv/secret")).Index}", user);
         await (what == "token" ? at.RevokeTokenAsync(token)
-            : at.OperateAsync<IAccessGrain>(async grain => (await grain.RevokeAsync(what, null, null)).Failure));
+            : at.OperateAsync<IAccessGrain>(async grain => (await grain.RevokeAsync(what, "consul", null)).Failure));
         await user.UntilAsync("/v1/kv/secret", "", "403 *");
         await Admin.GivenAsync("/v1/kv/secret", "new");
         (await query).Is("403 *");

@@ -32,7 +32,7 @@ public sealed class TokenClusterTests(AccessCluster shared)
         await AllSayAsync(report => report is { User: "patroni", IsAdministrator: false, Problem: null } && report.Roles.Contains(role));
 
         // Without rights he is still who he is.
-        Assert.Null((await AccessCluster.RightsOf(Cluster).RevokeAsync("patroni", null, null)).Failure);
+        Assert.Null((await AccessCluster.RightsOf(Cluster).RevokeAsync("patroni", "default", null)).Failure);
         await AllSayAsync(report => report.User == "patroni" && !report.Roles.Contains(role));
 
         Assert.Equal(new(null, true), await AsRoot.RevokeTokenAsync(id));
@@ -43,6 +43,33 @@ public sealed class TokenClusterTests(AccessCluster shared)
         Assert.Contains($"create token {id} for patroni: done", log, StringComparison.Ordinal);
         Assert.Contains($"revoke token {id}: done", log, StringComparison.Ordinal);
         Assert.DoesNotContain(Convert.ToHexString(hash), log, StringComparison.OrdinalIgnoreCase);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Revoking_a_user_deletes_its_tokens_so_that_a_later_grant_does_not_revive_them(bool hasRole)
+    {
+        var rights = AccessCluster.RightsOf(Cluster);
+        var role = new AccessRole($"bob-{id}", "default", "kv/", AccessRight.Read);
+        var otherId = RandomNumberGenerator.GetHexString(TokenInfo.IdLength, lowercase: true);
+        Assert.Null((await AsRoot.CreateTokenAsync(id, role.User, hash)).Failure);
+        Assert.Null((await AsRoot.CreateTokenAsync(otherId, "ada", SHA256.HashData(hash))).Failure);
+        if (hasRole)
+        {
+            Assert.Null((await rights.GrantAsync(role)).Failure);
+        }
+
+        await AllSayAsync(report => report.User == role.User);
+
+        Assert.True((await rights.RevokeAsync(role.User, null, null)).HasChanged);
+
+        string[] left = [.. (await AsRoot.GetTokensAsync()).Tokens.Select(static one => one.Id)];
+        Assert.DoesNotContain(id, left);
+        Assert.Contains(otherId, left);
+        Assert.DoesNotContain(role, (await rights.GetRolesAsync()).Roles);
+        Assert.Null((await rights.GrantAsync(role)).Failure);
+        await AllSayAsync(static report => report is { User: "", Roles: [] });
     }
 
     [Fact]
