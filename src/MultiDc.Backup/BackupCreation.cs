@@ -133,7 +133,7 @@ internal sealed class BackupCreation(BackupWork work, string clusterId, RingVers
             work.Progress.Notice($"The unfinished backup in {work.Folder.Path} belongs to another system, so a new one begins");
         }
 
-        Directory.CreateDirectory(work.Folder.Unfinished);
+        PrivateFolder.Create(work.Folder.Unfinished);
         BackupFolder.WriteWhole(PlanFile, JsonSerializer.SerializeToUtf8Bytes(plan, BackupManifest.Json));
         return plan.StartedAt;
     }

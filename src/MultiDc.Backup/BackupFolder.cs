@@ -45,8 +45,8 @@ internal sealed class BackupFolder(string path)
                     $"{FormatFile} has {Shown.Quoted(format.Trim())}, and this version of multidc writes {Shown.Quoted(Format.Trim())}");
             }
 
-            Directory.CreateDirectory(Manifests);
-            Directory.CreateDirectory(Parts);
+            PrivateFolder.Create(Manifests);
+            PrivateFolder.Create(Parts);
             DurableFolder.Sync(path);
             return new FileStream(System.IO.Path.Combine(path, "lock"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
         }
@@ -231,16 +231,7 @@ internal sealed class BackupFolder(string path)
                 BackupError.FolderUnusable, $"{path} has other files and no backups. Name an empty folder, or one that does not exist");
         }
 
-        if (OperatingSystem.IsWindows())
-        {
-            Directory.CreateDirectory(path);
-        }
-        else
-        {
-            // Its files have all keys and values, so only their owner may read them. An existing folder keeps its rights.
-            Directory.CreateDirectory(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-        }
-
+        PrivateFolder.Create(path);
         WriteWhole(FormatFile, Encoding.ASCII.GetBytes(Format));
         if (System.IO.Path.GetDirectoryName(System.IO.Path.TrimEndingDirectorySeparator(System.IO.Path.GetFullPath(path))) is { } above)
         {

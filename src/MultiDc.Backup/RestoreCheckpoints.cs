@@ -56,7 +56,7 @@ internal sealed class RestoreCheckpoints(BackupWork work, string? folder, string
     {
         if (checkpoint is not null)
         {
-            Directory.CreateDirectory(folder!);
+            PrivateFolder.Create(folder!);
             File.WriteAllText($"{path}.new", TextOf(keyspace, checkpoint));
             File.Move($"{path}.new", path, overwrite: true);
         }

@@ -113,8 +113,7 @@ internal sealed class FolderStore(string root) : IBackupStore
         if (!Directory.Exists(folder) && Path.GetDirectoryName(folder) is { } above)
         {
             Create(above);
-            _ = OperatingSystem.IsWindows() ? Directory.CreateDirectory(folder)
-                : Directory.CreateDirectory(folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+            PrivateFolder.Create(folder);
             DurableFolder.Sync(above);
         }
     }

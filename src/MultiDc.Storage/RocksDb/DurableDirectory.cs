@@ -21,7 +21,8 @@ internal static partial class DurableDirectory
     public static void Create(string path)
     {
         var missing = new Stack<string>();
-        for (var next = Path.GetFullPath(path); !Directory.Exists(next); next = Path.GetDirectoryName(next)!)
+        var folder = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
+        for (var next = folder; !Directory.Exists(next); next = Path.GetDirectoryName(next)!)
         {
             missing.Push(next);
         }
@@ -35,7 +36,16 @@ internal static partial class DurableDirectory
 
         foreach (var directory in missing)
         {
-            Directory.CreateDirectory(directory);
+            if (directory == folder && !OperatingSystem.IsWindows())
+            {
+                // RocksDB creates its files with the process's umask, so the folder protects them.
+                Directory.CreateDirectory(directory, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+            }
+            else
+            {
+                Directory.CreateDirectory(directory);
+            }
+
             Sync(Path.GetDirectoryName(directory)!);
         }
     }

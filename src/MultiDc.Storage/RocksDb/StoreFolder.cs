@@ -39,6 +39,7 @@ internal static class StoreFolder
             var nextSlot = NextSlot(database);
             database.Mark = new(options.Folder, identity.StoreId, logger);
             database.Mark.NoteManifest();
+            ShutOutOthers(options.Folder, logger);
             StoreLog.Opened(logger, identity.StoreId, identity.ClusterId, options.Folder);
             return new OpenedFolder(database, held, identity, nextSlot);
         }
@@ -51,6 +52,30 @@ internal static class StoreFolder
         {
             native.Dispose();
             throw;
+        }
+    }
+
+    // The group keeps its access, because Kubernetes gives a volume to a pod through the group.
+    private static void ShutOutOthers(string folder, ILogger logger)
+    {
+        const UnixFileMode Others = UnixFileMode.OtherRead | UnixFileMode.OtherWrite | UnixFileMode.OtherExecute;
+        if (OperatingSystem.IsWindows())
+        {
+            return;
+        }
+
+        try
+        {
+            var mode = File.GetUnixFileMode(folder);
+            if ((mode & Others) != 0)
+            {
+                File.SetUnixFileMode(folder, mode & ~Others);
+            }
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            // Only the owner can change the mode, and a mounted volume often belongs to root.
+            StoreLog.OpenToOthers(logger, folder, exception.Message);
         }
     }
 

@@ -8,6 +8,11 @@ internal static partial class StoreLog
     [LoggerMessage(2000, LogLevel.Information, "Store {StoreId} of cluster {ClusterId} opened in {Folder}")]
     public static partial void Opened(ILogger logger, Guid storeId, string clusterId, string folder);
 
+    [LoggerMessage(
+        2015, LogLevel.Warning,
+        "Every local user can enter data folder {Folder}, and the silo cannot change that: {Reason} As its owner, run 'chmod o-rwx' on it")]
+    public static partial void OpenToOthers(ILogger logger, string folder, string reason);
+
     [LoggerMessage(2001, LogLevel.Information, "Store {StoreId} created for cluster {ClusterId} in {Folder}")]
     public static partial void Created(ILogger logger, Guid storeId, string clusterId, string folder);
 

@@ -203,9 +203,10 @@ public sealed class BackupFileTests : IDisposable
     }
 
     [Fact]
-    public void Only_the_owner_can_read_a_new_folder() => Assert.True(
-        OperatingSystem.IsWindows()
-        || File.GetUnixFileMode(run.Path) == (UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute));
+    public void Only_the_owner_can_read_a_new_folder() => Assert.All(Directory.GetDirectories(run.Path).Append(run.Path), static folder =>
+        Assert.True(
+            OperatingSystem.IsWindows()
+            || File.GetUnixFileMode(folder) == (UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute)));
 
     [Fact]
     public void Backups_of_the_same_second_are_listed_in_their_order()

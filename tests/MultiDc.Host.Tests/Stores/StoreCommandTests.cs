@@ -109,6 +109,7 @@ public sealed class StoreCommandTests : IDisposable
         Assert.Equal(["entry", "replica", "store"], logOnly.Select(TypeOf).Distinct().Order(StringComparer.Ordinal));
         var file = Path.Combine(folder.Path, "export.ndjson");
         Assert.Equal((0, "", ""), await AskAsync("store", "export", Data, "--state", "--replica", replica, "--out", file));
+        Assert.True(OperatingSystem.IsWindows() || File.GetUnixFileMode(file) == (UnixFileMode.UserRead | UnixFileMode.UserWrite));
         Assert.Equal(["key", "replica", "session", "store"], Lines(await File.ReadAllTextAsync(file)).Select(TypeOf).Distinct().Order(StringComparer.Ordinal));
     }
 

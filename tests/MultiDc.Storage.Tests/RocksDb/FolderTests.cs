@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
 using Microsoft.Win32.SafeHandles;
 using RocksDbSharp;
 
@@ -57,6 +58,24 @@ public sealed class FolderTests : IDisposable
 
         Assert.Equal("test", store.Identity.ClusterId);
         Assert.True(Directory.Exists(folder));
+    }
+
+    [Theory]
+    [InlineData(null, "700")]
+    [InlineData("755", "750")]
+    [InlineData("777", "770")]
+    [UnsupportedOSPlatform("windows")]
+    public async Task Other_users_cannot_enter_the_folder(string? existing, string expected)
+    {
+        var folder = folders.New();
+        if (existing is not null)
+        {
+            File.SetUnixFileMode(Directory.CreateDirectory(folder).FullName, (UnixFileMode)Convert.ToInt32(existing, 8));
+        }
+
+        await using var store = await RocksDbTestStore.OpenAsync(folder);
+
+        Assert.Equal(expected, Convert.ToString((int)File.GetUnixFileMode(folder), 8));
     }
 
     [Fact]

@@ -52,7 +52,7 @@ internal sealed class LoadCheckpoint(string folder, string target, RowDigest? di
             Try(() =>
             {
                 var next = $"{path}.{Environment.ProcessId}";
-                Directory.CreateDirectory(folder);
+                PrivateFolder.Create(folder);
                 File.WriteAllText(next, TextOf(rows));
                 File.Move(next, path, overwrite: true);
                 Rows = rows;
