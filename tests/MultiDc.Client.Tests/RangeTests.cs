@@ -143,6 +143,37 @@ public sealed class RangeTests : IDisposable
     }
 
     [Theory]
+    [InlineData("hashes", KeyLimits.MaxKeyBytes + 1)]
+    [InlineData("ranges", 10_000_000)]
+    public async Task A_prefix_that_is_longer_than_a_key_is_refused_without_a_request(string keyspace, int length)
+    {
+        var prefix = Bytes(new string('k', length));
+
+        var scan = await Assert.ThrowsAnyAsync<MultiDcUnavailableException>(
+            async () => await client.ScanAsync(keyspace, prefix).ToListAsync());
+        var count = await Assert.ThrowsAnyAsync<MultiDcUnavailableException>(
+            () => client.CountAsync(keyspace, KeyInterval.OfPrefix(prefix)));
+        var page = await client.ScanPageAsync(keyspace, prefix, 10);
+
+        Assert.All([scan.Reason, count.Reason, page.Rejection!.Reason], static one => Assert.Equal(RejectionReason.InvalidArgument, one));
+        Assert.Contains($"{length} bytes", scan.Message, StringComparison.Ordinal);
+        Assert.Empty(asked);
+    }
+
+    [Fact]
+    public async Task Long_bounds_select_the_same_keys_and_are_not_sent_whole()
+    {
+        var (lowest, highest) = (new string('b', KeyLimits.MaxKeyBytes), new string('d', KeyLimits.MaxKeyBytes));
+        keys.UnionWith([lowest, "c", highest, "e"]);
+
+        var range = KeyInterval.Between(new string('b', 1_000_000), new string('d', 1_000_000));
+        var found = await client.ScanRangeAsync("hashes", range).Select(static entry => entry.KeyText()).ToListAsync();
+
+        Assert.Equal(["c", highest], found);
+        Assert.All(asked, static one => Assert.InRange(one.After!.Value.Length + one.Before!.Value.Length, 1, 3 * KeyLimits.MaxKeyBytes));
+    }
+
+    [Theory]
     [InlineData("hashes", "app/{cart-7}/", 1)]
     [InlineData("hashes", "app/{cart-7}", 1)]
     [InlineData("hashes", "app/{cart-7", 5)]

@@ -343,6 +343,24 @@ internal sealed record ScanRequest : ITicketedRequest
         MaxEntries = this.MaxEntries;
         Timeout = this.Timeout;
     }
+
+    /// <summary>Selects the same keys with bounds of a limited size. A byte more than the longest key decides every comparison.</summary>
+    public ScanRequest WithShortBounds()
+    {
+        const int Decisive = KeyLimits.MaxKeyBytes + 1;
+        var request = this;
+        if (After is { Length: > Decisive } after)
+        {
+            request = request with { After = after[..Decisive] };
+        }
+
+        if (Before is { Length: > Decisive } before)
+        {
+            request = request with { Before = before[..Decisive] };
+        }
+
+        return request;
+    }
 }
 
 /// <summary>A page of a scan, or why there is none.</summary>

@@ -30,6 +30,13 @@ internal sealed partial class ShardRouter
         ShardId shard, IReadOnlyList<ReplicaPlace> replicas, ScanRequest page, TimeSpan timeout,
         CancellationToken cancellationToken = default)
     {
+        if (page.Prefix.Length > KeyLimits.MaxKeyBytes)
+        {
+            var problem = $"the prefix has {page.Prefix.Length} bytes; keys have at most {KeyLimits.MaxKeyBytes}";
+            return Task.FromResult<ScanReply>(new([], false, new(RejectionReason.InvalidArgument, problem)));
+        }
+
+        page = page.WithShortBounds();
         var follower = page is { AllowsFollower: true, HasPriority: false }
             ? followers.Find(shard, replicas, leaders.Get(shard), isScan: true)
             : null;
