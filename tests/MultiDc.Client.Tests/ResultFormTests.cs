@@ -8,7 +8,7 @@ public sealed partial class ResultFormTests
 {
     private const string EntryJson = """{"key":"cart/42","value":"two","createRevision":3,"modifyRevision":5,"version":2}""";
     private const string EntryText =
-        """KeyValueEntry { Key = "cart/42", Value = "two", CreateRevision = 3, ModifyRevision = 5, Version = 2 }""";
+        """KeyValueEntry { Key = "cart/42", Value = (3 bytes), CreateRevision = 3, ModifyRevision = 5, Version = 2 }""";
 
     private static readonly KeyValueEntry Entry = new("cart/42"u8.ToArray(), "two"u8.ToArray(), new(3), new(5), 2);
 
@@ -27,8 +27,9 @@ public sealed partial class ResultFormTests
     [Fact]
     public void A_printed_result_is_one_short_line()
     {
-        var large = Entry with { Key = new byte[] { 0xff }, Value = System.Text.Encoding.UTF8.GetBytes("\n" + new string('ä', 5000)) };
-        Assert.Contains($"Key = (1 bytes), Value = \"\\u000a{new string('ä', 50)}...\" (10001 bytes)", large.ToString());
+        var large = Entry with { Key = System.Text.Encoding.UTF8.GetBytes("\n" + new string('ä', 5000)) };
+        Assert.Contains("Key = (1 bytes)", (Entry with { Key = new byte[] { 0xff } }).ToString());
+        Assert.Contains($"Key = \"\\u000a{new string('ä', 50)}...\" (10001 bytes)", large.ToString());
         Assert.EndsWith(", and 90 more] }", new ScanPage([.. Enumerable.Repeat(Entry, 100)], null).ToString());
     }
 
@@ -62,7 +63,9 @@ public sealed partial class ResultFormTests
         static void Same<T>(T result, string json)
         {
             Assert.Equal(json, JsonSerializer.Serialize(result, JsonSerializerOptions.Web));
-            Assert.Equal(result!.ToString(), JsonSerializer.Deserialize<T>(json, JsonSerializerOptions.Web)!.ToString());
+            var read = JsonSerializer.Deserialize<T>(json, JsonSerializerOptions.Web);
+            Assert.Equal(result!.ToString(), read!.ToString());
+            Assert.Equal(json, JsonSerializer.Serialize(read, JsonSerializerOptions.Web));
         }
     }
 
@@ -73,7 +76,8 @@ public sealed partial class ResultFormTests
             {"key":"Y2FydC80Mg==","value":"dHdv","createRevision":{"value":3},"modifyRevision":{"value":5},"version":2,
              "lease":{"value":0,"isNone":true}}
             """;
-        Assert.Equal(EntryText, JsonSerializer.Deserialize<KeyValueEntry>(Stored, JsonSerializerOptions.Web)!.ToString());
+        var entry = JsonSerializer.Deserialize<KeyValueEntry>(Stored, JsonSerializerOptions.Web)!;
+        Assert.Equal((EntryText, "two"), (entry.ToString(), entry.ValueText()));
         Assert.Equal(new Applied(new(5)), JsonSerializer.Deserialize<Applied>("""{"Revision":{"Value":5}}"""));
         Assert.Throws<JsonException>(static () => JsonSerializer.Deserialize<KeyValueEntry>("""{"Key":5}"""));
     }

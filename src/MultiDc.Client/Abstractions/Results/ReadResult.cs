@@ -25,7 +25,7 @@ public sealed record KeyValueEntry(
 {
     /// <summary>The entry, with the beginning of its key and value as text.</summary>
     public override string ToString() => ResultText.OfRecord(
-        nameof(KeyValueEntry), (nameof(Key), ResultText.Of(Key)), (nameof(Value), ResultText.Of(Value)),
+        nameof(KeyValueEntry), (nameof(Key), ResultText.Of(Key)), (nameof(Value), $"({Value.Length} bytes)"),
         (nameof(CreateRevision), CreateRevision), (nameof(ModifyRevision), ModifyRevision), (nameof(Version), Version),
         (nameof(Lease), Lease.IsNone ? null : Lease));
 }
