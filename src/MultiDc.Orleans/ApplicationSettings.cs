@@ -1,5 +1,4 @@
 using System.Net;
-using System.Text.Json;
 using Microsoft.Extensions.Configuration;
 using MultiDc.OrleansProviders.Applications;
 using MultiDc.OrleansProviders.Hosting;
@@ -28,7 +27,7 @@ internal sealed record ApplicationSettings(ApplicationLayout Layout, MultiDcAppl
         var options = Bind(configuration, configure);
         if (!string.IsNullOrEmpty(options.SettingsFile))
         {
-            Import(options.SettingsFile, configuration);
+            SettingsFile.Import(options.SettingsFile, configuration);
             options = Bind(configuration, configure);
         }
 
@@ -98,33 +97,5 @@ internal sealed record ApplicationSettings(ApplicationLayout Layout, MultiDcAppl
 
         configure(options);
         return options;
-    }
-
-    private static void Import(string file, IConfiguration configuration)
-    {
-        IConfiguration imported;
-        try
-        {
-            using var stream = File.OpenRead(file);
-            imported = new ConfigurationBuilder().AddJsonStream(stream).Build();
-        }
-        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or FormatException or JsonException)
-        {
-            throw Refuse($"{Section}:SettingsFile cannot be read. 'multidc app create' writes this file. {exception.Message}");
-        }
-
-        ConfigFolder.Expand(imported, file);
-        KeyValuePair<string, string?>[] values = [.. imported.AsEnumerable().Where(static one => one.Value is not null)];
-        if (configuration is IConfigurationBuilder sources)
-        {
-            sources.AddInMemoryCollection(values);
-            return;
-        }
-
-        // The configuration of an IHostBuilder is already built, but can still be written.
-        foreach (var (key, value) in values)
-        {
-            configuration[key] = value;
-        }
     }
 }

@@ -4,7 +4,7 @@ namespace MultiDc.OrleansApplications;
 public sealed class MultiDcApplicationOptions
 {
     /// <summary>
-    /// The file that <c>multidc app create</c> has written for this datacenter. Its settings override the application's configuration.
+    /// The file that <c>multidc app create</c> has written for this datacenter. No other configuration may contradict its settings.
     /// Default: none.
     /// </summary>
     public string? SettingsFile { get; set; }

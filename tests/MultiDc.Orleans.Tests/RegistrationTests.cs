@@ -117,20 +117,38 @@ public sealed class RegistrationTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_settings_file_overrides_the_configuration_and_finds_the_files_beside_it(bool usesHostBuilder)
+    public void A_settings_file_adds_to_the_configuration_and_finds_the_files_beside_it(bool usesHostBuilder)
     {
         using var folder = new TemporaryFolder();
         var file = folder.File(
-            "multidc.json", """{ "MultiDc": { "Orleans": { "Keyspace": "kept" }, "Tls": { "CaFile": "${ConfigFolder}/ca.pem" } } }""");
-        string[] settings = [InWest, $"MultiDc:Orleans:SettingsFile={file}", "MultiDc:Orleans:Keyspace=overridden"];
+            "multidc.json", """{ "MultiDc": { "Orleans": { "Keyspace": "live" }, "Tls": { "CaFile": "${ConfigFolder}/ca.pem" } } }""");
+        string[] settings = [InWest, $"MultiDc:Orleans:SettingsFile={file}"];
 
         using var host = usesHostBuilder
             ? new HostBuilder().ConfigureAppConfiguration(sources => sources.AddCommandLine(settings))
                 .UseOrleans(static silo => silo.UseMultiDcApplication("shop")).Build()
             : Hosts.Silo("shop", null, settings);
 
-        Assert.Equal("kept", OptionsOf<MultiDcReminderTableOptions>(host).Keyspace);
+        Assert.Equal("live", OptionsOf<MultiDcReminderTableOptions>(host).Keyspace);
         Assert.Equal(folder.File("ca.pem"), host.Services.GetRequiredService<IConfiguration>()["MultiDc:Tls:CaFile"]);
+    }
+
+    [Theory]
+    [InlineData("MultiDc:Orleans:Keyspace", "copy", "('copy' and 'live')")]
+    [InlineData("ConnectionStrings:multidc", "Gateways=north=127.0.0.1:1", "name a system")]
+    public void A_settings_file_that_contradicts_the_configuration_is_refused(string key, string value, string expected)
+    {
+        using var folder = new TemporaryFolder();
+        var file = folder.File("multidc.json", """
+            { "MultiDc": { "Orleans": { "Keyspace": "live" }, "Datacenter": "east",
+              "Datacenters": [ { "Name": "east", "Gateways": [ "127.0.0.1:1" ] } ] } }
+            """);
+        string[] arguments = [$"MultiDc:Orleans:SettingsFile={file}", $"{key}={value}"];
+
+        var refusal = Assert.Throws<OrleansConfigurationException>(() => Hosts.Silo("shop", null, arguments));
+
+        Assert.Contains(key, refusal.Message);
+        Assert.Contains(expected, refusal.Message);
     }
 
     private static string? KeyOf(ServiceDescriptor service) => service.ServiceKey as string;
