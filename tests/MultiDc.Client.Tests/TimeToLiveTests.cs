@@ -59,31 +59,10 @@ public sealed class TimeToLiveTests : IDisposable
     [Fact]
     public async Task Values_of_types_may_have_one_too()
     {
-        await client.PutValueAsync("default", "k", 5, Hour, new("g", 3));
+        await client.Keyspace("default").WithGuard(new("g", 3)).PutValueAsync("k", 5, Hour);
         var put = Assert.Single(memory.Written.OfType<PutOperation>());
         Assert.Equal((false, new Guard("g", 3)), (put.Lease.IsNone, put.Guard));
         Assert.Equal("5", memory["k"]);
-    }
-
-    [Fact]
-    public async Task A_value_that_is_exchanged_may_keep_one()
-    {
-        Assert.IsType<Applied>(await client.CompareAndSetValueAsync("default", "k", null, 5, Hour, new("g", 3)));
-        var written = memory.Written.OfType<BatchOperation>().Single();
-        Assert.Equal((false, new Guard("g", 3)), (Assert.IsType<PutOperation>(Assert.Single(written.Then)).Lease.IsNone, written.Guard));
-        var five = (await client.GetValueAsync<int>("default", "k")).Entry!;
-        Assert.False(five.Stored.Lease.IsNone);
-        Assert.IsType<Applied>(await client.CompareAndSetValueAsync("default", "k", five, 6, Hour));
-
-        var late = Assert.IsType<Rejected>(await client.CompareAndSetValueAsync("default", "k", five, 7, Hour));
-        Assert.Equal(RejectionReason.PreconditionFailed, late.Reason);
-        Assert.NotNull(late.Revision);
-        var six = (await client.GetValueAsync<int>("default", "k")).Entry!;
-        Assert.Equal((6, false), (six.Value, six.Stored.Lease.IsNone));
-
-        await client.CompareAndSetValueAsync("default", "k", six, 7, guard: new("g", 3));
-        Assert.Equal(new Guard("g", 3), memory.Written[^1].Guard);
-        Assert.True((await client.GetValueAsync<int>("default", "k")).Entry!.Stored.Lease.IsNone);
     }
 
     private Task<WriteResult> PutAsync(string key, TimeToLive timeToLive) => client.PutAsync("default", key, "v", timeToLive);

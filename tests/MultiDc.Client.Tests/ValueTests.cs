@@ -28,46 +28,31 @@ public sealed partial class ValueTests : IDisposable
             static () => 0.5);
     }
 
+    private MultiDcKeyspace Data => client.Keyspace("default");
+
     public void Dispose() => router.Dispose();
 
     [Fact]
     public async Task A_value_is_stored_as_the_json_of_web_applications_and_read_back()
     {
         var cart = new Cart("Ada", [new("tea", 2)]);
-        Assert.IsType<Applied>(await client.PutValueAsync("default", "cart/42", cart));
+        await Data.PutValueAsync("cart/42", cart);
         Assert.Equal("""{"owner":"Ada","lines":[{"item":"tea","count":2}]}""", memory["cart/42"]);
-        Assert.Equal(cart.Lines, (await client.GetValueAsync<Cart>("default", "cart/42")).Entry!.Value.Lines);
+        Assert.Equal(cart.Lines, (await Data.GetValueAsync<Cart>("cart/42"))!.Lines);
 
         // What others have written by hand.
         await client.PutAsync("default", "cart/43", """{ "Owner": "Bob", "Lines": [], "more": true }""");
-        Assert.Equal("Bob", (await client.GetValueAsync<Cart>("default", "cart/43", ReadLevel.Linearizable)).Entry!.Value.Owner);
-        Assert.True((await client.GetValueAsync<Cart>("default", "cart/44")).IsAbsent);
+        Assert.Equal("Bob", (await Data.GetValueAsync<Cart>("cart/43"))!.Owner);
+        Assert.Null(await Data.GetValueAsync<Cart>("cart/44"));
     }
 
     [Fact]
     public async Task Numbers_are_those_that_are_added_to()
     {
-        await client.PutValueAsync("default", "visits", 41L);
+        await Data.PutValueAsync("visits", 41L);
         Assert.Equal("41", memory["visits"]);
-        Assert.Equal(41, (await client.GetValueAsync<long>("default", "visits")).Entry!.Value);
-        Assert.Null((await client.GetValueAsync<long>("default", "none")).Entry);
-    }
-
-    [Fact]
-    public async Task A_value_is_exchanged_only_if_it_is_the_one_that_was_read()
-    {
-        // Spaces and order are none that the serializer would write.
-        await client.PutAsync("default", "cart/42", """{ "lines": [], "owner": "Ada" }""");
-        var read = await client.GetValueAsync<Cart>("default", "cart/42");
-        Assert.IsType<Applied>(
-            await client.CompareAndSetValueAsync("default", "cart/42", read.Entry, read.Entry!.Value with { Owner = "Bob" }));
-        var late = Assert.IsType<Rejected>(
-            await client.CompareAndSetValueAsync("default", "cart/42", read.Entry, read.Entry.Value with { Owner = "Eve" }));
-        Assert.Equal(RejectionReason.PreconditionFailed, late.Reason);
-        Assert.Equal("""{"owner":"Bob","lines":[]}""", memory["cart/42"]);
-
-        Assert.IsType<Rejected>(await client.CompareAndSetValueAsync("default", "cart/42", null, new Cart("Eve", [])));
-        Assert.IsType<Applied>(await client.CompareAndSetValueAsync("default", "cart/new", null, new Cart("Eve", [])));
+        Assert.Equal(41, await Data.GetValueAsync<long>("visits"));
+        Assert.Null(await Data.GetValueAsync<long?>("none"));
     }
 
     [Theory]
@@ -78,7 +63,7 @@ public sealed partial class ValueTests : IDisposable
     public async Task What_is_no_such_value_is_told_with_its_key(string stored, string detail)
     {
         await client.PutAsync("default", "cart/42", stored);
-        var exception = await Assert.ThrowsAsync<ValueFormatException>(() => client.GetValueAsync<Cart>("default", "cart/42"));
+        var exception = await Assert.ThrowsAsync<ValueFormatException>(() => Data.GetValueAsync<Cart>("cart/42"));
         Assert.StartsWith("the value of key 'cart/42' is not a valid Cart: ", exception.Message);
         Assert.Contains(detail, exception.Message);
         Assert.Equal("cart/42"u8.ToArray(), exception.Key.ToArray());
@@ -87,30 +72,26 @@ public sealed partial class ValueTests : IDisposable
     }
 
     [Fact]
-    public async Task What_cannot_be_read_is_refused_as_ever_and_null_is_no_value()
+    public async Task Null_is_no_value()
     {
-        var read = await client.GetValueAsync<Cart>("nowhere", "k");
-        Assert.Equal(RejectionReason.UnknownKeyspace, read.Rejection?.Reason);
-        Assert.False(read.IsAbsent);
-        await Assert.ThrowsAsync<ArgumentNullException>(() => client.PutValueAsync<Cart>("default", "k", null!));
+        await Assert.ThrowsAsync<ArgumentNullException>(() => Data.PutValueAsync<Cart>("k", null!));
         Assert.Empty(memory.Written);
     }
 
     [Fact]
     public async Task The_json_may_be_source_generated_and_the_serializer_another()
     {
-        await client.PutValueAsync("default", "cart/42", new Cart("Ada", []), json: CartJson.Default.Cart);
-        Assert.Equal("""{"Owner":"Ada","Lines":[]}""", memory["cart/42"]);
-        Assert.Equal("Ada", (await client.GetValueAsync("default", "cart/42", json: CartJson.Default.Cart)).Entry!.Value.Owner);
+        await Data.PutAsync("cart/42", """{"Owner":"Ada","Lines":[]}""");
+        Assert.Equal("Ada", (await Data.GetEntryAsync("cart/42"))!.ValueAs(client, CartJson.Default.Cart).Owner);
 
         options.ValueSerializer = new JsonValueSerializer(CartJson.Default.Options);
-        await client.PutValueAsync("default", "cart/43", new Cart("Bob", []));
+        await Data.PutValueAsync("cart/43", new Cart("Bob", []));
         Assert.Equal("""{"Owner":"Bob","Lines":[]}""", memory["cart/43"]);
 
         options.ValueSerializer = new Shouting();
-        await client.InSession(new()).PutValueAsync("default", "word", "hello");
+        await client.InSession(new()).Keyspace("default").PutValueAsync("word", "hello");
         Assert.Equal("HELLO", memory["word"]);
-        Assert.Equal("hello", (await client.GetValueAsync<string>("default", "word")).Entry!.Value);
+        Assert.Equal("hello", await Data.GetValueAsync<string>("word"));
         Assert.Equal("hello", Assert.IsType<ReadServed>(await client.GetAsync("default", "word"))
             .Entry!.ValueAs<string>(client));
     }
@@ -118,7 +99,7 @@ public sealed partial class ValueTests : IDisposable
     [Fact]
     public async Task A_value_may_carry_a_guard()
     {
-        await client.PutValueAsync("default", "cart/42", new Cart("Ada", []), guard: new("order-42", 7));
+        await Data.WithGuard(new("order-42", 7)).PutValueAsync("cart/42", new Cart("Ada", []));
         Assert.Equal(new Guard("order-42", 7), Assert.Single(memory.Written).Guard);
     }
 

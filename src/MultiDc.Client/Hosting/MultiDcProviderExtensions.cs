@@ -78,7 +78,7 @@ public static class MultiDcProviderExtensions
 
     /// <summary>Scans for keys and their revisions. The values are empty, and only a wrapped client transfers them.</summary>
     /// <exception cref="MultiDcUnavailableException">A shard does not answer, or refuses the scan.</exception>
-    public static IAsyncEnumerable<KeyValueEntry> ScanWithoutValuesAsync(
+    internal static IAsyncEnumerable<KeyValueEntry> ScanWithoutValuesAsync(
         this IMultiDcClient client, string keyspace, KeyInterval keys, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(client);

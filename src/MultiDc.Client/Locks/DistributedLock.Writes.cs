@@ -17,7 +17,7 @@ public sealed partial class DistributedLock
 
     /// <summary>Sets a key with the lock's <c>{tag}</c> to a value of a .NET type, if this holder still has the lock.</summary>
     /// <param name="key">The key, in the lock's keyspace.</param>
-    /// <param name="value">The new value, see <see cref="MultiDcClientValueExtensions.PutValueAsync"/>.</param>
+    /// <param name="value">The new value, which the client's <see cref="IValueSerializer"/> converts.</param>
     /// <param name="json">JSON metadata of the type, which can be source-generated. Null: use the client's serializer.</param>
     /// <param name="timeout">The time limit. Null: <see cref="MultiDcClientOptions.DefaultTimeout"/>.</param>
     /// <param name="cancellationToken">Cancels the call. The outcome of the write is then unknown.</param>

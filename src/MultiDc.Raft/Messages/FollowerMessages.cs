@@ -13,7 +13,8 @@ internal sealed record ReadIndexRequest(ReplicaId From, ReplicaId To, Term Term,
 /// <param name="Term">The term of both.</param>
 /// <param name="Number">The request. The answer also holds for the follower's earlier requests.</param>
 /// <param name="Index">No acknowledged write comes after this index. Zero if the reads must go to the leader instead.</param>
-internal sealed record ReadIndexResponse(ReplicaId From, ReplicaId To, Term Term, ulong Number, LogIndex Index) : RaftMessage(From, To, Term);
+internal sealed record ReadIndexResponse(ReplicaId From, ReplicaId To, Term Term, ulong Number, LogIndex Index)
+    : RaftMessage(From, To, Term);
 
 /// <summary>Tells a follower that the entries of this term up to an index are committed as soon as it has them on disk.</summary>
 /// <param name="From">The leader, which has them on disk.</param>

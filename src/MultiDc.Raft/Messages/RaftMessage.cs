@@ -31,7 +31,8 @@ internal sealed record PreVoteResponse(ReplicaId From, ReplicaId To, Term Term, 
 /// <param name="Term">The candidate's term.</param>
 /// <param name="LastEntry">The end of its log.</param>
 /// <param name="LeadershipTransfer">The leader itself asked for this election, so the receiver's leader lease does not hold it back (§3.10, §4.2.3).</param>
-internal sealed record VoteRequest(ReplicaId From, ReplicaId To, Term Term, EntryId LastEntry, bool LeadershipTransfer) : RaftMessage(From, To, Term);
+internal sealed record VoteRequest(ReplicaId From, ReplicaId To, Term Term, EntryId LastEntry, bool LeadershipTransfer)
+    : RaftMessage(From, To, Term);
 
 /// <summary>The answer to a <see cref="VoteRequest"/>; durable before it is sent.</summary>
 /// <param name="From">The voter.</param>
@@ -47,7 +48,8 @@ internal sealed record VoteResponse(ReplicaId From, ReplicaId To, Term Term, boo
 /// <param name="Previous">The entry right before <paramref name="Entries"/>.</param>
 /// <param name="Entries">Contiguous entries from <c>Previous.Index + 1</c>; may be empty.</param>
 /// <param name="Commit">The leader's commit index.</param>
-internal sealed record AppendRequest(ReplicaId From, ReplicaId To, Term Term, EntryId Previous, ImmutableArray<LogEntry> Entries, LogIndex Commit)
+internal sealed record AppendRequest(
+    ReplicaId From, ReplicaId To, Term Term, EntryId Previous, ImmutableArray<LogEntry> Entries, LogIndex Commit)
     : RaftMessage(From, To, Term);
 
 /// <summary>The follower holds, durably, everything up to <paramref name="Match"/> as the leader of this term has it.</summary>
@@ -63,7 +65,8 @@ internal sealed record AppendAccepted(ReplicaId From, ReplicaId To, Term Term, L
 /// <param name="Term">The follower's term.</param>
 /// <param name="RejectedPrevious">The index the request named as previous; identifies the request among reordered ones.</param>
 /// <param name="Hint">The follower's entry with the greatest index at which the logs may agree, at most the rejected index.</param>
-internal sealed record AppendRejected(ReplicaId From, ReplicaId To, Term Term, LogIndex RejectedPrevious, EntryId Hint) : RaftMessage(From, To, Term);
+internal sealed record AppendRejected(ReplicaId From, ReplicaId To, Term Term, LogIndex RejectedPrevious, EntryId Hint)
+    : RaftMessage(From, To, Term);
 
 /// <summary>Keeps followers from campaigning, tells them what is committed, and confirms leadership for reads.</summary>
 /// <param name="From">The leader.</param>
@@ -71,7 +74,8 @@ internal sealed record AppendRejected(ReplicaId From, ReplicaId To, Term Term, L
 /// <param name="Term">The leader's term.</param>
 /// <param name="Commit">The leader's commit index, never above what this follower is known to hold.</param>
 /// <param name="Round">The ReadIndex round this heartbeat opens or repeats (§6.4); grows within a term.</param>
-internal sealed record HeartbeatRequest(ReplicaId From, ReplicaId To, Term Term, LogIndex Commit, ulong Round) : RaftMessage(From, To, Term);
+internal sealed record HeartbeatRequest(ReplicaId From, ReplicaId To, Term Term, LogIndex Commit, ulong Round)
+    : RaftMessage(From, To, Term);
 
 /// <summary>The answer to a <see cref="HeartbeatRequest"/>.</summary>
 /// <param name="From">The follower.</param>
@@ -79,7 +83,8 @@ internal sealed record HeartbeatRequest(ReplicaId From, ReplicaId To, Term Term,
 /// <param name="Term">The follower's term.</param>
 /// <param name="Round">The round answered: confirms this one and every earlier one, never a later one.</param>
 /// <param name="Promise">What the leader may count on for its lease (§6.4.1).</param>
-internal sealed record HeartbeatResponse(ReplicaId From, ReplicaId To, Term Term, ulong Round, LeasePromise Promise = default) : RaftMessage(From, To, Term);
+internal sealed record HeartbeatResponse(ReplicaId From, ReplicaId To, Term Term, ulong Round, LeasePromise Promise = default)
+    : RaftMessage(From, To, Term);
 
 /// <summary>
 /// InstallSnapshot (§5). The state itself does not pass through the core: the host streams it and hands this to <see cref="RaftNode.Step"/>

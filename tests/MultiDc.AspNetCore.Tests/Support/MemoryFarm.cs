@@ -25,7 +25,8 @@ internal sealed class MemoryFarm(TimeProvider? clock = null) : IDisposable
 
     public FarmProcess Build(Action<HostApplicationBuilder> configure, ClientFaults? faults = null, string folder = "")
     {
-        var builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(new() { ContentRootPath = Path.Combine(AppContext.BaseDirectory, folder) });
+        var builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(
+            new() { ContentRootPath = Path.Combine(AppContext.BaseDirectory, folder) });
         var log = new LogLines();
         faults ??= new();
         builder.Logging.AddProvider(log);

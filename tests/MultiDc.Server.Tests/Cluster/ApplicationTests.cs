@@ -19,23 +19,22 @@ public sealed class ApplicationTests(SharedCluster shared)
     public async Task A_value_of_a_type_is_exchanged_between_datacenters()
     {
         var cart = new Dictionary<string, int> { ["tea"] = 2 };
-        Assert.IsType<Applied>(await Cluster.Client.PutValueAsync("default", "typed", cart));
-        var read = await Other.GetValueAsync<Dictionary<string, int>>("default", "typed");
-        Assert.Equal(cart, read.Entry!.Value);
-        Assert.IsType<Applied>(await Other.CompareAndSetValueAsync("default", "typed", read.Entry, new() { ["tea"] = 3 }));
-        Assert.Equal(RejectionReason.PreconditionFailed,
-            Assert.IsType<Rejected>(await Cluster.Client.CompareAndSetValueAsync("default", "typed", read.Entry, cart)).Reason);
+        var (here, there) = (Cluster.Client.Keyspace("default"), Other.Keyspace("default"));
+        var first = await here.PutValueAsync("typed", cart);
+        Assert.Equal(cart, await there.GetValueAsync<Dictionary<string, int>>("typed"));
+        var second = await there.TryPutValueAsync("typed", new Dictionary<string, int> { ["tea"] = 3 }, first);
+        Assert.NotNull(second);
+        Assert.Null(await here.TryPutValueAsync("typed", cart, first));
 
         var hour = new TimeToLive(TimeSpan.FromHours(1));
-        read = await Other.GetValueAsync<Dictionary<string, int>>("default", "typed");
-        var bound = Assert.IsType<Applied>(
-            await Other.CompareAndSetValueAsync("default", "typed", read.Entry, cart, hour, new("typed", 5)));
-        var late = Assert.IsType<Rejected>(await Other.CompareAndSetValueAsync("default", "typed", read.Entry, cart, hour));
-        Assert.Equal((RejectionReason.PreconditionFailed, true), (late.Reason, late.Revision?.Value > bound.Revision.Value));
-        Assert.Equal(RejectionReason.FencingTokenStale, Assert.IsType<Rejected>(
-            await Other.CompareAndSetValueAsync("default", "typed", read.Entry, cart, hour, new("typed", 4))).Reason);
-        read = await Other.GetValueAsync<Dictionary<string, int>>("default", "typed");
-        Assert.Equal((bound.Revision, false), (read.Entry!.Stored.ModifyRevision, read.Entry.Stored.Lease.IsNone));
+        var bound = await there.WithGuard(new("typed", 5)).TryPutValueAsync("typed", cart, second, hour);
+        Assert.Null(await there.TryPutValueAsync("typed", cart, second, hour));
+        var stale = await Assert.ThrowsAnyAsync<MultiDcRejectedException>(
+            () => there.WithGuard(new("typed", 4)).TryPutValueAsync("typed", cart, bound, hour));
+        Assert.Equal(RejectionReason.FencingTokenStale, stale.Reason);
+        var entry = await there.GetEntryAsync("typed");
+        Assert.Equal(bound, entry!.ModifyRevision);
+        Assert.False(entry.Lease.IsNone);
     }
 
     [Fact]

@@ -236,7 +236,8 @@ internal sealed record StaleReadRequest(
 /// <param name="AtLeast">The revision that must be applied.</param>
 /// <param name="Timeout">How long the replica may wait for it.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.ReadAtLeastRequest")]
-internal sealed record ReadAtLeastRequest([property: Id(0)] ReadOnlyMemory<byte> Key, [property: Id(1)] Revision AtLeast, [property: Id(2)] TimeSpan Timeout) : ITicketedRequest
+internal sealed record ReadAtLeastRequest(
+    [property: Id(0)] ReadOnlyMemory<byte> Key, [property: Id(1)] Revision AtLeast, [property: Id(2)] TimeSpan Timeout) : ITicketedRequest
 {
     /// <inheritdoc cref="WriteRequest.Ticket"/>
     [Id(3)]

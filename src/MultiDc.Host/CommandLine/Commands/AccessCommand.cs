@@ -114,7 +114,12 @@ internal static class AccessCommand
         var reply = await RequestOf(work, ask, static reply => reply.Failure, static failure => new(failure, false))
             .SendAsync(work, cancellationToken).ConfigureAwait(false);
         work.Results.RightsChanged(user, reply);
-        return reply.Failure is { } failure ? CommandOutcomes.ExitCodeOf(failure) : reply.Warning is null ? ExitCode.Done : ExitCode.NeedsMending;
+        if (reply.Failure is { } failure)
+        {
+            return CommandOutcomes.ExitCodeOf(failure);
+        }
+
+        return reply.Warning is null ? ExitCode.Done : ExitCode.NeedsMending;
     }
 
     private static Argument<string> UserArgument(string more) => new("USER")

@@ -161,7 +161,9 @@ internal static class SplitCommand
     }
 
     private static SplitReport Require(SplitReport report) =>
-        report.Failure is { } failure ? throw new CommandException(CommandOutcomes.ExitCodeOf(failure), Outcomes.Describe(failure)) : report;
+        report.Failure is { } failure
+            ? throw new CommandException(CommandOutcomes.ExitCodeOf(failure), Outcomes.Describe(failure))
+            : report;
 
     /// <summary>One line that changes on a terminal. Elsewhere, a line now and then.</summary>
     private sealed class Bar(Surroundings surroundings) : IProgress<SplitReport>, IDisposable

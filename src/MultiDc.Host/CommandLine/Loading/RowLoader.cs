@@ -158,7 +158,8 @@ internal sealed class RowLoader(ClientWork work, string keyspace, Surroundings s
         switch (await work.Client.GetAsync(keyspace, key, ReadLevel.Linearizable, work.Timeout, cancellationToken).ConfigureAwait(false))
         {
             case ReadRejected no:
-                throw new CommandException(CommandOutcomes.ExitCodeOf(no), $"nothing was loaded: {Outcomes.Describe(no.Reason, no.Detail)}");
+                throw new CommandException(
+                    CommandOutcomes.ExitCodeOf(no), $"nothing was loaded: {Outcomes.Describe(no.Reason, no.Detail)}");
             case ReadServed { Entry: null }:
                 progress.Notice($"Beginning at the first row: key {Shown.Quoted(key)} was deleted since the checkpoint");
                 return 0;
