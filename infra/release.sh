@@ -8,7 +8,8 @@ export LC_ALL=C # API lists are sorted by ordinal.
 
 readonly failed=1 wrong_usage=64 refused=65
 readonly releases=tests/MultiDc.Upgrade.Tests/releases.txt kustomization=infra/deploy/base/kustomization.yaml
-readonly frozen=tests/MultiDc.Upgrade.Tests/Frozen
+readonly frozen=tests/MultiDc.Upgrade.Tests/Frozen corpus=tests/MultiDc.StateCorpus
+readonly protocol=src/MultiDc.Client/Abstractions/SiloProtocol.cs
 
 usage() {
     cat <<'END'
@@ -16,11 +17,11 @@ usage: infra/release.sh [--no-pack] [--next VERSION] VERSION [COMMIT]
 
 Records COMMIT (by default HEAD) as release VERSION. The script:
   - packs that commit into artifacts/VERSION
-  - freezes the stores and backups that it writes, which every later release must open
+  - freezes the stores, backups and grain states that it writes, which every later release must open
   - marks its public API and command-line interface as shipped
   - adds its date and hash to CHANGELOG.md
   - registers it with the upgrade tests
-  - begins the next version
+  - begins the next version, whose silos run only beside this release
 It does not commit, tag or publish anything.
 
   --no-pack        skip packing
@@ -69,7 +70,7 @@ check_release() {
     done
     grep -qx "## $pattern" CHANGELOG.md || die $refused "CHANGELOG.md has no heading '## $version'"
     grep -q "newTag: \"$pattern\"" $kustomization || die $refused "$kustomization does not use the image tag $version"
-    changed=$(git status --porcelain -- Directory.Build.props CHANGELOG.md $releases $kustomization \
+    changed=$(git status --porcelain -- Directory.Build.props CHANGELOG.md $releases $kustomization $protocol \
         '*.Shipped.txt' '*.Unshipped.txt' '*packages.lock.json')
     [ -z "$changed" ] || die $refused "commit these files first, because the release changes them:"$'\n'"$changed"
     ! $pack || [ ! -e "artifacts/$version" ] || die $refused "artifacts/$version already exists; delete it, or use --no-pack"
@@ -132,12 +133,22 @@ begin_next_version() {
     done
 }
 
+# The next version runs only beside this release.
+raise_protocol() {
+    local current
+    current=$(sed -n 's/.*const int Current = \([0-9]*\);.*/\1/p' $protocol)
+    sed -E "s/(const int Current =) [0-9]+/\1 $((current + 1))/; s/(const int Minimum =) [0-9]+/\1 $current/
+        s/(const string MinimumRelease =) \"[^\"]*\"/\1 \"$version\"/" $protocol | stage $protocol
+}
+
 pack_release() {
     "$work/source/infra/pack.sh" "$work/staged/artifacts/$version" >&2 || die $failed "packing failed, so nothing has changed"
 }
 
 freeze_release() {
     "$work/source/$frozen/freeze.sh" "$work/staged/$frozen/$version" >&2 || die $failed "freezing failed, so nothing has changed"
+    bash "$work/source/$corpus/freeze.sh" "$version" "$work/staged/$corpus/Frozen" >&2 ||
+        die $failed "freezing failed, so nothing has changed"
 }
 
 clean_up() {
@@ -155,6 +166,7 @@ ship_interfaces
 date_changelog
 register_release
 begin_next_version
+raise_protocol
 git worktree add --quiet --detach "$work/source" "$commit"
 if $pack; then pack_release; fi
 freeze_release
@@ -165,7 +177,7 @@ git diff --quiet "$commit" HEAD -- CHANGELOG.md ||
 if $pack; then echo "The packages are in artifacts/$version."; fi
 cat <<END
 Commit ${commit:0:8} is release $version, and the working tree is now $next. Review the changes, and then run:
-  git add $frozen/$version
+  git add $frozen/$version $corpus/Frozen
   git commit -am "Release $version and begin $next"
   git tag v$version ${commit:0:8}
 END

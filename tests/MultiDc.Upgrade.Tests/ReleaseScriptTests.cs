@@ -8,6 +8,8 @@ public sealed class ReleaseScriptTests : IDisposable
     private const string Kustomization = "infra/deploy/base/kustomization.yaml";
     private const string ChartFile = "infra/deploy/chart/Chart.yaml";
     private const string Frozen = "tests/MultiDc.Upgrade.Tests/Frozen";
+    private const string Corpus = "tests/MultiDc.StateCorpus";
+    private const string Protocol = "src/MultiDc.Client/Abstractions/SiloProtocol.cs";
 
     private readonly TemporaryFolder folder = new();
 
@@ -17,6 +19,8 @@ public sealed class ReleaseScriptTests : IDisposable
         Write("infra/functions.sh", File.ReadAllText(Repository.PathOf("infra", "functions.sh")));
         Write("infra/pack.sh", "#!/bin/sh\nmkdir -p \"$1\" && git -C \"${0%/*}\" rev-parse HEAD >\"$1/packed\"\n");
         Write($"{Frozen}/freeze.sh", "#!/bin/sh\nmkdir -p \"$1\" && git -C \"${0%/*}\" rev-parse HEAD >\"$1/frozen\"\n");
+        Write($"{Corpus}/freeze.sh", "mkdir -p \"$2\" && echo states >\"$2/$1\"\n");
+        Write(Protocol, "const int Current = 9;\nconst int Minimum = 8;\nconst string MinimumRelease = \"1.8.0\";\n");
         Write("Directory.Build.props", "<Version>1.9.0</Version>\n");
         Write("CHANGELOG.md", "# Changelog\n\n## 1.9.0\n\nNot released yet.\n\n- A feature\n");
         Write(Releases, "1.8.0 abc\n");
@@ -55,6 +59,8 @@ public sealed class ReleaseScriptTests : IDisposable
         Assert.Equal("""{ "Other": "[1.9.0, )", "MultiDc.Raft": "[1.10.0, )" }""", Read("a/packages.lock.json"));
         Assert.Equal($"{commit}\n", Read("artifacts/1.9.0/packed"));
         Assert.Equal($"{commit}\n", Read($"{Frozen}/1.9.0/frozen"));
+        Assert.Equal("states\n", Read($"{Corpus}/Frozen/1.9.0"));
+        Assert.Equal("const int Current = 10;\nconst int Minimum = 9;\nconst string MinimumRelease = \"1.9.0\";\n", Read(Protocol));
     }
 
     [Fact]
