@@ -51,7 +51,7 @@ public sealed class ArgumentTests : IDisposable
             && parameter.Member.DeclaringType != typeof(MultiDcHostApplicationBuilderExtensions)
             && parameter.Member.DeclaringType != typeof(MultiDcClientKeyspaceExtensions)
             && parameter.Member.DeclaringType != typeof(MultiDcResults)
-            && parameter.Member.DeclaringType!.Assembly == typeof(IMultiDcClient).Assembly
+            && parameter.Member.DeclaringType!.Namespace!.StartsWith("MultiDc.Client", StringComparison.Ordinal)
             && parameter.Member.DeclaringType != typeof(MultiDcHealthChecksBuilderExtensions));
 
     public void Dispose()

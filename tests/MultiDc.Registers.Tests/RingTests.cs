@@ -1,4 +1,5 @@
 using System.Text;
+using MultiDc.Testing.Cluster;
 using MultiDc.Testing.Tools;
 
 namespace MultiDc.Registers.Tests;

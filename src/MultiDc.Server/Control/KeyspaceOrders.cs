@@ -156,7 +156,7 @@ internal sealed partial class KeyspaceOrders(
         keyspace.LeaderPolicy ?? (keyspace.HasRegisters || ring.TryGetKeyspace(keyspace.Name, out _) ? null : LeaderPolicy.Auto);
 
     /// <summary>Changes the options of a keyspace.</summary>
-    public async Task<WriteResult> AlterAsync(string keyspace, KeyspaceChange altered, RingChange change)
+    public static async Task<WriteResult> AlterAsync(string keyspace, KeyspaceChange altered, RingChange change)
     {
         try
         {

@@ -81,7 +81,7 @@ internal sealed class RingGrain(
     public Task<WriteResult> DefineKeyspaceAsync(KeyspaceDescriptor keyspace) => CreateKeyspaceAsync(keyspace);
 
     public Task<WriteResult> AlterKeyspaceAsync(string keyspace, KeyspaceChange change) =>
-        keyspaces.AlterAsync(keyspace, change, shard.ChangeAsync);
+        KeyspaceOrders.AlterAsync(keyspace, change, shard.ChangeAsync);
 
     public Task<WriteResult> ResetKeyspaceAsync(string keyspace, Revision above) =>
         keyspaces.ResetAsync(keyspace, above, shard.ChangeAsync);

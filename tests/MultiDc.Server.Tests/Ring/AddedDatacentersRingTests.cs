@@ -1,6 +1,7 @@
 using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Ring;
+using MultiDc.Testing.Cluster;
 using MultiDc.Testing.Tools;
 using Orleans.Serialization;
 

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text;
 using MultiDc.Ring;
+using MultiDc.Testing.Cluster;
 using MultiDc.Testing.Tools;
 
 namespace MultiDc.Server.Tests.Ring;

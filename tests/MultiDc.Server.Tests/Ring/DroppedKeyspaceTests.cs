@@ -3,6 +3,7 @@ using Microsoft.Extensions.Options;
 using MultiDc.Ring;
 using MultiDc.Server.Hosting;
 using MultiDc.Server.Ring;
+using MultiDc.Testing.Cluster;
 using MultiDc.Testing.Tools;
 
 namespace MultiDc.Server.Tests.Ring;

@@ -2,6 +2,7 @@ using System.Text;
 using MultiDc.Ring;
 using MultiDc.Server.Basics;
 using MultiDc.Server.Ring;
+using MultiDc.Testing.Cluster;
 using MultiDc.Testing.Tools;
 
 namespace MultiDc.Server.Tests.Ring;

@@ -1,5 +1,6 @@
 using System.Text;
 using MultiDc.Ring;
+using MultiDc.Testing.Cluster;
 using MultiDc.Testing.Tools;
 
 namespace MultiDc.Server.Tests.Ring;

@@ -5,6 +5,7 @@ using MultiDc.Ring;
 using MultiDc.Server.Control;
 using MultiDc.Server.Hosting;
 using MultiDc.Server.Ring;
+using MultiDc.Testing.Cluster;
 using MultiDc.Testing.Tools;
 using Orleans.Serialization;
 

@@ -6,6 +6,7 @@ using MultiDc.Raft;
 using MultiDc.Ring;
 using MultiDc.Server.Basics;
 using MultiDc.Server.StateMachine;
+using MultiDc.Testing.Cluster;
 using MultiDc.Testing.Tools;
 
 namespace MultiDc.Server.Tests.StateMachine;

@@ -1,7 +1,7 @@
 using System.Text;
 using MultiDc.Ring;
 
-namespace MultiDc.Testing.Tools;
+namespace MultiDc.Testing.Cluster;
 
 /// <summary>Lets the golden text of a ring in any format test both the reader and today's writer.</summary>
 public static class StoredRings
