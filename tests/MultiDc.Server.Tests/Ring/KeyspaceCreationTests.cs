@@ -127,7 +127,7 @@ public sealed class KeyspaceCreationTests : ISiloTopology, IDisposable
         Assert.Equal(RejectionReason.LimitReached, refusal.Reason);
         Assert.Same(before, orders.WithConfigured(ring));
         Assert.IsType<Applied>(await orders.CreateAsync(Old, ChangeAsync));
-        Assert.IsType<Applied>(await orders.AlterAsync("old", new() { MaxValueBytes = 10 }, ChangeAsync));
+        Assert.IsType<Applied>(await KeyspaceOrders.AlterAsync("old", new() { MaxValueBytes = 10 }, ChangeAsync));
         ring = ring.WithDropped("old", null, DateTimeOffset.UnixEpoch);
         Assert.Null((await orders.RestoreAsync("old", null, ChangeAsync)).Failure);
     }
@@ -136,7 +136,7 @@ public sealed class KeyspaceCreationTests : ISiloTopology, IDisposable
     public async Task Transactions_outlast_a_reset()
     {
         var turnOn = new KeyspaceChange { TurnsTransactionsOn = true };
-        Assert.IsType<Applied>(await orders.AlterAsync("old", turnOn, ChangeAsync));
+        Assert.IsType<Applied>(await KeyspaceOrders.AlterAsync("old", turnOn, ChangeAsync));
 
         await orders.ResetAsync("old", new(5), ChangeWithoutAnswerAsync);
         Assert.True(Assert.Single(ring.Keyspaces) is { FirstIndex: > 5, HasTransactions: true });
