@@ -12,7 +12,7 @@ public sealed class LimitsPageTests
     // By name, because many of them are private. For an option, its default counts.
     private static readonly Dictionary<string, string> Sources = new()
     {
-        ["Key size"] = "KeyLimits.MaxKeyBytes",
+        ["Size of a key, or of the prefix of a scan, count or watch"] = "KeyLimits.MaxKeyBytes",
         ["Value size"] = "KeyLimits.MaxValueBytes",
         ["Entries per scan page"] = "IMultiDcClient.MaxScanPageEntries",
         ["Memory per snapshot"] = "SnapshotOptions.MaxBytes",

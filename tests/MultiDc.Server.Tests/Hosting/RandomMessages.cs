@@ -30,7 +30,7 @@ internal sealed class RandomMessages(int seed)
     /// <summary>The assemblies that declare messages.</summary>
     public static Assembly[] Product { get; } =
     [
-        typeof(IReplicaGrain).Assembly, typeof(IMultiDcClient).Assembly, typeof(SiloCredential).Assembly,
+        typeof(IMultiDcClient).Assembly, typeof(SiloCredential).Assembly,
         typeof(GlobalGrainException).Assembly, typeof(MultiDcStreamException).Assembly,
     ];
 

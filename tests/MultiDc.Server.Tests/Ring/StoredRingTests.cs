@@ -44,7 +44,7 @@ public sealed class StoredRingTests
     {
         await Open().KeepAsync(Ring(1));
         await using var store = new MemoryReplicaStore(disk);
-        var json = """{"format":1,"version":1,"members":[],"keyspaces":[{"name":"k000","shardCount":1,"datacenters":["ber"]}]}"""u8
+        var json = """{"format":10,"version":1,"members":[],"keyspaces":[{"name":"k000","shardCount":1,"datacenters":["ber"]}]}"""u8
             .ToArray();
         Assert.Equal([1, (byte)json.Length, 0, 0, 0, .. SHA256.HashData(json), .. json],
             (await store.GetRecordAsync("ring-last/1/0"))!.Value.ToArray());

@@ -36,7 +36,8 @@ internal static class CongestionRules
                 continue;
             }
 
-            var agreeing = peers.Where(peer => peer.Datacenter != suspect.Key && !IsLate(peer) && peer.Report?.ExcessTo(suspect.Key) > limit);
+            var agreeing = peers.Where(
+                peer => peer.Datacenter != suspect.Key && !IsLate(peer) && peer.Report?.ExcessTo(suspect.Key) > limit);
             if (2 * (agreeing.DistinctBy(static peer => peer.Datacenter).Count() + 1) > datacenters.Count + 1)
             {
                 yield return suspect.Key;
