@@ -18,10 +18,8 @@ internal sealed class ClientData(IMultiDcClient client)
         new("guard", StoreGuardAsync, ReadGuardAsync),
         new("lease", StoreLeaseAsync, ReadLeaseAsync),
         new("lock", StoreLockAsync, ReadLockAsync),
-#if SINCE_0_3
         new("register", StoreRegisterAsync, ReadRegisterAsync),
         new("transaction", StoreTransactionAsync, ReadTransactionAsync),
-#endif
     ];
 
     private async Task<string> StoreOperationsAsync(string name)
@@ -84,7 +82,6 @@ internal sealed class ClientData(IMultiDcClient client)
         return $"{holder?.Holder} holds token {holder?.Token}";
     }
 
-#if SINCE_0_3
     private async Task<string> StoreRegisterAsync(string name)
     {
         await AppliedAsync(client.PutAsync(Keyspaces.Flags, name, "off"));
@@ -104,6 +101,5 @@ internal sealed class ClientData(IMultiDcClient client)
     private async Task<string> ReadTransactionAsync(string name) =>
         string.Join(' ', await client.ScanAsync(Keyspaces.Shop, $"account/{name}/").Select(static one => one.ValueText()).ToListAsync());
 
-#endif
     private MultiDcLocks CreateLocks() => new(client, TimeProvider.System, Random.Shared.NextDouble);
 }

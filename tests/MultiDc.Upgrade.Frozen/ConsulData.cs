@@ -1,4 +1,3 @@
-#if SINCE_0_3
 using System.Text.Json.Nodes;
 
 namespace MultiDc.Upgrade.Frozen;
@@ -67,4 +66,3 @@ internal static class ConsulData
         }
     }
 }
-#endif

@@ -1,4 +1,3 @@
-#if SINCE_0_4
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
@@ -13,27 +12,19 @@ namespace MultiDc.Upgrade.Frozen;
 /// <summary>What an application with global grains stores. Its silo starts on first use, and takes over the claims of the last.</summary>
 internal sealed class GrainData(IMultiDcClient client, HostApplicationBuilder builder, bool isStoring)
 {
-#if SINCE_0_5
     private const int MaxBacklogBytes = 10_000;
     private const string AllParcels = "1 2 3 4 5 6 7; 1 2 3 4 5 6 7";
 
-#endif
-#if SINCE_0_6
     private static readonly GrainIndex<OrderGrain, Order, string> ByCustomer = new("by-customer", static order => order.Customer);
 
-#endif
     private IHost? host;
 
     public DataKind[] Kinds =>
     [
         new("global-grain", StoreOrderAsync, ReadOrderAsync),
         new("ticks", StoreTicksAsync, ReadTicksAsync),
-#if SINCE_0_6
         new("index", StoreIndexedAsync, ReadIndexedAsync),
-#endif
-#if SINCE_0_5
         new("stream", StoreParcelsAsync, ReadParcelsAsync),
-#endif
     ];
 
     public bool IsStoring => isStoring;
@@ -73,7 +64,6 @@ internal sealed class GrainData(IMultiDcClient client, HostApplicationBuilder bu
             .AddMultiDcGrainStorageAsDefault(inShop)
             .UseMultiDcReminderService(inShop)
             .UseMultiDcGlobalGrains(static options => (options.Keyspace, options.AllApplicationGrains) = (Keyspaces.Shop, true));
-#if SINCE_0_5
         silo.AddMultiDcStreams(Parcel.Provider, static options =>
         {
             options.Keyspace = Keyspaces.Shop;
@@ -81,10 +71,7 @@ internal sealed class GrainData(IMultiDcClient client, HostApplicationBuilder bu
             options.ParkPoisonEvents = false;
             options.WaitForAbsentSubscribers = true;
         });
-#endif
-#if SINCE_0_6
         silo.AddMultiDcGrainIndex(ByCustomer);
-#endif
     }
 
     private async Task<string> StoreOrderAsync(string name)
@@ -110,7 +97,6 @@ internal sealed class GrainData(IMultiDcClient client, HostApplicationBuilder bu
         return Ticks[name];
     }
 
-#if SINCE_0_6
     private async Task<string> StoreIndexedAsync(string name)
     {
         var grains = await StartAsync();
@@ -129,8 +115,6 @@ internal sealed class GrainData(IMultiDcClient client, HostApplicationBuilder bu
         return string.Join(' ', await queries.FindAsync(ByCustomer, name).Select(static order => $"{order.Id.Key}").Order().ToListAsync());
     }
 
-#endif
-#if SINCE_0_5
     /// <summary>Parcel 1 is delivered. Parcels 2 to 4 are not, and fill the stream, so that 5 to 7 stay in the sender's outbox.</summary>
     private async Task<string> StoreParcelsAsync(string name)
     {
@@ -162,6 +146,4 @@ internal sealed class GrainData(IMultiDcClient client, HostApplicationBuilder bu
         return await Expect.EventuallyAsync(
             $"the parcels {expected}", async () => $"{await first.ListAsync()}; {await second.ListAsync()}", found => found == expected);
     }
-#endif
 }
-#endif

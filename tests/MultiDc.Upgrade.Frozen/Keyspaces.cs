@@ -1,4 +1,3 @@
-#if SINCE_0_3
 using MultiDc.Client;
 using MultiDc.Ring;
 
@@ -25,4 +24,3 @@ internal static class Keyspaces
         }
     }
 }
-#endif

@@ -1,4 +1,3 @@
-#if SINCE_0_4
 namespace MultiDc.Upgrade.Frozen;
 
 [GenerateSerializer]
@@ -33,4 +32,3 @@ internal sealed class OrderGrain([PersistentState("order")] IPersistentState<Ord
         return Task.CompletedTask;
     }
 }
-#endif

@@ -21,25 +21,19 @@ var client = host.Services.GetRequiredService<IMultiDcClient>();
 switch (args[1..])
 {
     case ["store", var name]:
-#if SINCE_0_3
         await Keyspaces.CreateMissingAsync(client);
-#endif
         foreach (var kind in ListKinds(isStoring: true))
         {
             Console.WriteLine($"{kind.Name}\t{name}\t{await kind.StoreAsync(name)}");
         }
 
         break;
-#if SINCE_0_3
     case ["transfer", .. var silos]:
         await new Transfers(client).InterruptAsync([.. silos.Select(static id => int.Parse(id, CultureInfo.InvariantCulture))]);
         break;
-#endif
     case ["read"]:
         var readers = ListKinds(isStoring: false).ToDictionary(static kind => kind.Name, static kind => kind.ReadAsync);
-#if SINCE_0_3
         readers.Add(Transfers.Kind, new Transfers(client).ReadAsync);
-#endif
         while (Console.ReadLine()?.Split('\t') is [var kindName, var storedAs, _])
         {
             Console.WriteLine($"{kindName}\t{storedAs}\t{await readers[kindName](storedAs)}");
@@ -64,11 +58,7 @@ HostApplicationBuilder CreateBuilder()
 DataKind[] ListKinds(bool isStoring) =>
 [
     .. new ClientData(client).Kinds,
-#if SINCE_0_3
     .. new ProviderData(client).Kinds,
     .. ConsulData.Kinds,
-#endif
-#if SINCE_0_4
     .. new GrainData(client, CreateBuilder(), isStoring).Kinds,
-#endif
 ];

@@ -1,4 +1,3 @@
-#if SINCE_0_3
 using System.Net;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.Extensions.Caching.Distributed;
@@ -26,9 +25,7 @@ internal sealed class ProviderData(IMultiDcClient client)
     public DataKind[] Kinds =>
     [
         new("state", name => StoreStateAsync("small", name, 1), name => ReadStateAsync("small", name)),
-#if SINCE_0_4
         new("large-state", name => StoreStateAsync("large", name, LargeStateRepetitions), name => ReadStateAsync("large", name)),
-#endif
         new("reminder", StoreReminderAsync, ReadReminderAsync),
         new("membership", StoreMemberAsync, ReadMemberAsync),
         new("directory", StoreAddressAsync, ReadAddressAsync),
@@ -151,4 +148,3 @@ internal sealed class ProviderData(IMultiDcClient client)
     private async Task<string> ReadCookieAsync(string name) =>
         Services.GetDataProtector("cookies").Unprotect((await client.Keyspace(Keyspaces.Shop).GetStringAsync($"cookie/{name}"))!);
 }
-#endif

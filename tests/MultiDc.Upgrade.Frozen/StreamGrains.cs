@@ -1,4 +1,3 @@
-#if SINCE_0_5
 using MultiDc.OrleansStreams;
 using Orleans.Streams;
 using Orleans.Streams.Core;
@@ -84,4 +83,3 @@ internal sealed class ExplicitSubscriber(GrainData data) : Subscriber(data), IEx
     public Task SubscribeAsync() =>
         Parcel.StreamOf(this.GetStreamProvider(Parcel.Provider), this.GetPrimaryKeyString()).SubscribeAsync(ReceiveAsync);
 }
-#endif

@@ -1,4 +1,3 @@
-#if SINCE_0_3
 using System.Diagnostics;
 using System.Globalization;
 using MultiDc.Client;
@@ -54,4 +53,3 @@ internal sealed class Transfers(IMultiDcClient client)
         }
     }
 }
-#endif

@@ -7,11 +7,8 @@ out=$(realpath -m "$1") root=$(realpath "$(dirname "$0")/../../..") work=$(mktem
 readonly out root work
 declare -rA ports=([east]=21301 [west]=21302 [north]=21303)
 declare -A silos
-
-# With RELEASE, a folder of prepare.sh that also has frozen/ and postgres/, it freezes that release instead.
-readonly silo_program=${RELEASE:-$root/src/MultiDc.Host/bin/Release/net10.0}${RELEASE:+/silo}/multidc.dll
-readonly data_program=${RELEASE:-$root/tests/MultiDc.Upgrade.Frozen/bin/Release/net10.0}${RELEASE:+/frozen}/MultiDc.Upgrade.Frozen.dll
-since() { [ "${MINOR:-99}" -ge "$1" ]; }
+readonly silo_program=$root/src/MultiDc.Host/bin/Release/net10.0/multidc.dll
+readonly data_program=$root/tests/MultiDc.Upgrade.Frozen/bin/Release/net10.0/MultiDc.Upgrade.Frozen.dll
 
 multidc() { dotnet "$silo_program" "$@"; }
 ask() { multidc "$@" --config "$work/client.json" --timeout 120; }
@@ -36,20 +33,18 @@ build() {
 # The server stops when this script ends.
 start_postgres() {
     cp "$root/tests/MultiDc.Testing/Postgres/server.sh" "$work"
-    cp -R "${RELEASE:-$root/infra}/postgres" "$work/infra"
+    cp -R "$root/infra/postgres" "$work/infra"
     coproc bash "$work/server.sh"
     local word=
     while [ "$word" != ready ]; do read -r word postgres <&"${COPROC[0]}" || fail "PostgreSQL did not start"; done
 }
 
 configure() {
-    local tls='' system='"ClusterId": "shop", "Datacenter": "east", "Datacenters": [
+    local tls system='"ClusterId": "shop", "Datacenter": "east", "Datacenters": [
         { "Name": "east", "Gateways": [ "127.0.0.1:21301" ] }, { "Name": "west", "Gateways": [ "127.0.0.1:21302" ] },
         { "Name": "north", "Gateways": [ "127.0.0.1:21303" ] } ]'
-    if since 2; then
     multidc certs init east west north
     tls="\"Tls\": { \"CaFile\": \"$work/certs/ca.pem\", \"CertificateFile\": \"$work/certs/admin.pem\" },"
-    fi
     echo "{ \"MultiDc\": { $system, $tls \"DefaultTimeout\": \"00:01:00\" } }" >client.json
     echo "{ \"MultiDc\": { $system, \"SiloKey\": \"for this machine only: it is no secret\",
         \"Keyspaces\": [ { \"Name\": \"default\", \"ShardCount\": 2 } ] } }" >silo.json
@@ -57,11 +52,9 @@ configure() {
 
 # start DATACENTER [OPTION]...
 start() {
-    local name=$1 secured=()
-    if since 2; then
-    secured=(--set "MultiDc:Tls:CaFile=$work/certs/ca.pem" --set "MultiDc:Tls:CertificateFile=$work/certs/$name.pem"
+    local name=$1
+    local secured=(--set "MultiDc:Tls:CaFile=$work/certs/ca.pem" --set "MultiDc:Tls:CertificateFile=$work/certs/$name.pem"
         --set MultiDc:Access:Mode=Enforce --set MultiDc:Access:Administrators:0=admin)
-    fi
     : >"$work/$name.log"
     dotnet "$silo_program" run --config "$work/silo.json" --set "MultiDc:Datacenter=$name" --set "Silo:Name=$name/silo-1" \
         --set "MultiDc:DataFolder=$PWD/$name/store" --set "Silo:GatewayPort=${ports[$name]}" \
@@ -70,9 +63,7 @@ start() {
 }
 
 start_east_and_north() {
-    local consul=()
-    if since 3; then consul=(--consul 127.0.0.1:21320); fi
-    start east "${consul[@]}" "$@"
+    start east --consul 127.0.0.1:21320 "$@"
     start north --set Silo:Store=Postgres --set "Silo:Postgres=Host=$postgres;Username=multidc;Database=multidc;SSL Mode=Disable"
     wait_until grep -q "serves on gateway" "$work/east.log"
     wait_until grep -q "serves on gateway" "$work/north.log"
@@ -106,33 +97,27 @@ freeze_bootstrap() {
 }
 
 create_keyspaces_and_users() {
-    if since 3; then ask status --wait safe; fi
+    ask status --wait safe
     ask keyspace create orders --split m --max-value 1000 --leaders east
     ask put apple 1 --keyspace orders
     ask put pear 2 --keyspace orders
-    if since 2; then
     ask keyspace create dropped --shards 1
     ask put kept yes --keyspace dropped
     data keys dropped >dropped.keys
     ask keyspace drop dropped --yes
     ask access grant ada read orders
     ask access grant bob write default --prefix bob/
-    fi
-    if since 3; then
     ask keyspace create bank --shards 3 --transactions on
     ask keyspace create shop --shards 2 --transactions on
     ask keyspace create flags --registers
     ask access token create admin >./token
     CONSUL_HTTP_TOKEN=$(cat token)
-    fi
 }
 
 # store NAME
 store() {
-    local ttl=72000
-    if since 3; then ttl=2592000; fi
     data store "$1" >>facts
-    if since 2; then ask put "expiring/$1" soon --ttl $ttl; fi
+    ask put "expiring/$1" soon --ttl 30d
 }
 
 has_restore_point() { compgen -G "backups/chain/chains/$1/*/log/*-point" >/dev/null; }
@@ -141,59 +126,43 @@ has_restore_point() { compgen -G "backups/chain/chains/$1/*/log/*-point" >/dev/n
 expect_registers_in() { grep ^register facts >"backups/$1.facts"; }
 
 freeze_system() {
-    local keyspace chain=() others=(orders) registers=()
+    local keyspace others=(orders shop consul)
     mkdir backups
     start west
     start_east_and_north
     create_keyspaces_and_users
     store applied
-    if since 3; then others+=(shop consul) registers=(flags); fi
-    if since 4; then
     ask status --wait safe
     wait_until ask keyspace split shop --shards 4 --yes
-    fi
-    if since 5; then ask keyspace alter shop --follower-commits on; fi
+    ask keyspace alter shop --follower-commits on
 
     # West lacks all that follows. The restart of the others writes their applied rows to disk, while later writes are only in their logs.
     stop KILL west
     stop TERM east north
-    if since 4; then
     multidc backup key backup.key
-    chain=(--set "MultiDc:Backup:To=$PWD/backups/chain" --set "MultiDc:Backup:KeyFiles:0=$PWD/backup.key")
-    chain+=(--set MultiDc:Backup:PointEvery=2s)
-    fi
-    start_east_and_north "${chain[@]}"
-    if since 4; then
+    start_east_and_north --set "MultiDc:Backup:To=$PWD/backups/chain" --set "MultiDc:Backup:KeyFiles:0=$PWD/backup.key" \
+        --set MultiDc:Backup:PointEvery=2s
     for keyspace in default flags "${others[@]}"; do wait_until has_restore_point "$keyspace"; done
 
     # A chain does not follow the changes of registers.
     expect_registers_in chain
-    fi
     store logged
-    if since 2; then
     ask backup create backups/default --keyspace default
-    ask backup create backups/others "${others[@]/#/--keyspace=}" "${registers[@]/#/--keyspace=}"
-    fi
+    ask backup create backups/others "${others[@]/#/--keyspace=}" --keyspace flags
     ask put late yes
     data keys default "${others[@]}" >./keys
-    if since 2; then
     grep ^default keys | grep -v $'\tlate\t' >backups/default.keys
     grep -v ^default keys >backups/others.keys
-    fi
-    if since 3; then expect_registers_in others; fi
-    if since 4; then cp keys backups/chain.keys; fi
+    expect_registers_in others
+    cp keys backups/chain.keys
     ask keyspace list --json >keyspaces.json
-    if since 2; then ask access list --json >roles.json; fi
-    if since 4; then sleep 6; fi # for the last restore points
+    ask access list --json >roles.json
+    sleep 6 # for the last restore points
 
-    if since 3; then
     data transfer "${silos[east]}" "${silos[north]}" >>facts
     reap east north
     multidc store export east/store --state --out "$work/east.json"
     grep -q '"type":"intent"' "$work/east.json" || fail "no transaction was prepared when the silos died; run it again"
-    else
-    stop KILL east north
-    fi
 
     # Other versions of PostgreSQL do not know the lines that are left out.
     pg_dump --host "$postgres" --username multidc --schema multidc multidc |
@@ -204,13 +173,13 @@ freeze_system() {
 
 trap '[ ${#silos[@]} -eq 0 ] || kill -KILL "${silos[@]}"' EXIT
 export CONSUL_HTTP_ADDR=http://127.0.0.1:21320 CONSUL_HTTP_TOKEN=
-[ -n "${RELEASE:-}" ] || build
+build
 cd "$work"
 mkdir bootstrap system packed
 start_postgres
 configure
 cd "$work/bootstrap"
-if since 5; then freeze_bootstrap; fi
+freeze_bootstrap
 cd "$work/system"
 freeze_system
 mkdir -p "$out"
