@@ -21,10 +21,12 @@ internal sealed class DelayWindow
     }
 
     /// <summary>Returns the shortest delay if the samples cover too little time, and zero if there are none.</summary>
-    public TimeSpan Read(TimeSpan now)
+    /// <param name="now">The time.</param>
+    /// <param name="margin">A delay counts even if it covers this much less than the worst tenth of the window.</param>
+    public TimeSpan Read(TimeSpan now, TimeSpan margin = default)
     {
         ForgetOld(now);
-        var covered = TimeSpan.Zero;
+        var covered = margin;
         foreach (var sample in samples)
         {
             covered += sample.Covered;

@@ -208,7 +208,7 @@ public sealed class HealthMonitorTests
     [Theory]
     [InlineData(0.4, 0.1, true)]
     [InlineData(0.3, 1.2, true)]
-    [InlineData(0.6, 19.4, true)]
+    [InlineData(0.5, 19.5, true)]
     [InlineData(0.2, 60, false)]
     public void Pauses_count_if_they_fill_a_tenth_of_the_time(double paused, double running, bool isDegraded)
     {

@@ -198,7 +198,10 @@ internal sealed class HealthMonitor(HealthSettings settings) : ISuspicions
     private void Judge(List<PeerWatch> answering, StoreDelay store, TimeSpan now)
     {
         var links = MeasureLinks(now, out var network);
-        var own = new SiloDelays(store.Flush, store.Unfinished, pauses.Read(now), network);
+
+        // A pause is measured up to a tick too short. Without the second tick, one that has degraded the silo could recur unnoticed.
+        var pause = pauses.Read(now, margin: state.Verdict is null ? settings.Tick : 2 * settings.Tick);
+        var own = new SiloDelays(store.Flush, store.Unfinished, pause, network);
 
         // A silo without a report may be as slow as this one, but it is probably neither hung nor cut off.
         var assumed = own with { Unfinished = TimeSpan.Zero, Network = TimeSpan.Zero };
