@@ -29,6 +29,9 @@ internal sealed record ApplicationSettings(ApplicationLayout Layout, MultiDcAppl
         {
             SettingsFile.Import(options.SettingsFile, configuration);
             options = Bind(configuration, configure);
+            RequireAsConfigured(configuration, nameof(options.Keyspace), options.Keyspace);
+            RequireAsConfigured(configuration, nameof(options.MembershipKeyspace), options.MembershipKeyspace);
+            RequireAsConfigured(configuration, nameof(options.ReminderKeyspace), options.ReminderKeyspace);
         }
 
         var layout = ApplicationLayout.Of(name, options.Keyspace, options.MembershipKeyspace, options.ReminderKeyspace);
@@ -66,6 +69,15 @@ internal sealed record ApplicationSettings(ApplicationLayout Layout, MultiDcAppl
         }
 
         return LocalDatacenter.DescribeAmbiguity(configuration);
+    }
+
+    // Code must not contradict the settings file either.
+    private static void RequireAsConfigured(IConfiguration configuration, string name, string? used)
+    {
+        if (configuration[$"{Section}:{name}"] is { Length: > 0 } configured && configured != used)
+        {
+            throw Refuse($"{Section}:{name} is '{configured}' with the settings file, but '{used}' in code. Remove it from the code");
+        }
     }
 
     private static MultiDcApplicationOptions Bind(IConfiguration configuration, Action<MultiDcApplicationOptions> configure)

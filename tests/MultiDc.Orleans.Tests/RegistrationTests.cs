@@ -151,6 +151,19 @@ public sealed class RegistrationTests
         Assert.Contains(expected, refusal.Message);
     }
 
+    [Fact]
+    public void Code_that_contradicts_the_settings_file_is_refused()
+    {
+        using var folder = new TemporaryFolder();
+        var file = folder.File("multidc.json", """{ "MultiDc": { "Orleans": { "Keyspace": "live" } } }""");
+        var builder = Hosts.Begin(null, InWest, $"MultiDc:Orleans:SettingsFile={file}");
+
+        var refusal = Assert.Throws<OrleansConfigurationException>(
+            () => builder.UseOrleans(static silo => silo.UseMultiDcApplication("shop", static options => options.Keyspace = "copy")));
+
+        Assert.Contains("'live' with the settings file, but 'copy' in code", refusal.Message);
+    }
+
     private static string? KeyOf(ServiceDescriptor service) => service.ServiceKey as string;
 
     private static T OptionsOf<T>(IHost host)
