@@ -358,10 +358,20 @@ internal sealed class ClientRequests(
         var operation => RefusalOf(operation?.Content!),
     };
 
-    private Rejected? RefusalOf(WriteOperation operation) =>
-        (OperationLimits.DescribeProblem(operation) ?? policies.DescribeProblem(address.Shard.Keyspace, operation)) is { } problem
-            ? new(RejectionReason.InvalidArgument, problem)
-            : RefusalByQuota(operation);
+    private Rejected? RefusalOf(WriteOperation operation)
+    {
+        if ((OperationLimits.DescribeProblem(operation) ?? policies.DescribeProblem(address.Shard.Keyspace, operation)) is { } problem)
+        {
+            return new(RejectionReason.InvalidArgument, problem);
+        }
+
+        if (operation.UsesPrefixes && policies.FindGroup(address.Shard.Keyspace) is null)
+        {
+            return new(RejectionReason.NotReady, "this silo does not know yet whether the keyspace has a single shard");
+        }
+
+        return RefusalByQuota(operation);
+    }
 
     // "wait" completes a reply that has met a transaction, and returns any other as it is.
     private async Task<TReply> ReadAsync<TReply>(
