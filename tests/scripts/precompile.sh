@@ -21,7 +21,7 @@ wanted='MultiDc\.|multidc|Orleans\.|Microsoft\.Extensions\.|System\.(CommandLine
 
 # These also get the generic code of other libraries, such as that of each "async". Then a silo compiles half as many methods.
 # .NET checks such code against its library before it uses it.
-core='Orleans\.(Core|Core\.Abstractions|Runtime|Serialization)|MultiDc\.(Abstractions|Routing|Client|Raft|Storage|Server)'
+core='Orleans\.(Core|Core\.Abstractions|Runtime|Serialization)|MultiDc\.(Client|Raft|Storage|Server)'
 
 find -H "$@" -maxdepth 1 -regextype egrep -regex ".*/($wanted)[^/]*\.dll" ! -name '*.Tests.dll' ! -name MultiDc.Testing.dll \
     -exec sha1sum {} + | while read -r hash library; do

@@ -16,8 +16,7 @@ public sealed class GrainCallsTests : IDisposable
 {
     private static readonly Type[] Product = [.. new[]
     {
-        typeof(IReplicaGrain), typeof(Routing.Links.DatacenterLinks), typeof(IMultiDcClient), typeof(Raft.RaftNode),
-        typeof(Storage.IReplicaStore), typeof(MultiDcOptions),
+        typeof(IMultiDcClient), typeof(Raft.RaftNode), typeof(Storage.IReplicaStore), typeof(MultiDcOptions),
     }.SelectMany(static type => type.Assembly.GetTypes())];
 
     private readonly IHost silo = Host.CreateEmptyApplicationBuilder(null).UseOrleans(
@@ -97,8 +96,10 @@ public sealed class GrainCallsTests : IDisposable
             .Concat(type.GetFields(All).Where(static one => one.IsDefined(typeof(IdAttribute))).Select(static one => one.FieldType))
 
             // The client turns its own operations, such as a put with a time to live, into others.
-            .Concat(Product.Where(other => other.IsSubclassOf(type) && other.Assembly != typeof(ExpiringPutOperation).Assembly));
+            .Concat(Product.Where(other => other.IsSubclassOf(type) && !IsOnlyInClient(other)));
     }
+
+    private static bool IsOnlyInClient(Type type) => type.Namespace!.StartsWith("MultiDc.Client", StringComparison.Ordinal);
 
     private T Send<T>(T exception)
         where T : Exception =>

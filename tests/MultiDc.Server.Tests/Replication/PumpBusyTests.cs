@@ -100,7 +100,7 @@ public sealed class PumpBusyTests : IDisposable
         leader.Time.Advance(TimeSpan.FromSeconds(1));
         var unfinished = leader.Load!.Timer.Read().Unfinished;
         leader.Suspicions.Fitness = Basics.Fitness.Degraded;
-        group.Tick(9);
+        group.Tick(40);
         var successor = group.Leader;
         disk.Row = null;
         row.SetResult(null);

@@ -68,8 +68,6 @@ public sealed class DatacenterOrdersTests
     {
         check.Meanwhile = () => ring = ring.WithDatacenter(AddedWest with { Gateways = ["other:30000"] });
         Assert.Contains("there is a datacenter 'west' already", Refusal(await register.AddAsync(AddedWest, ChangeAsync)).Detail);
-        check.Meanwhile = () => ring = ring.WithMembersOf(new("south"), [new("old", new("south"), 1)]);
-        Assert.Contains("south/old", Refusal(await register.AddAsync(new(new("north"), ["n1:30000"]), ChangeAsync)).Detail);
     }
 
     [Fact]

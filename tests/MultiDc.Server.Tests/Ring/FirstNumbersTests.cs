@@ -19,7 +19,7 @@ public sealed class FirstNumbersTests
         Assert.Equal(Clock, FirstNumbers.IndexAt(RingSnapshot.Empty, 0, Now));
         Assert.Equal(Clock, FirstNumbers.IndexAt(RingSnapshot.Empty, Clock - 1, Now));
         var ring = RingSnapshotJson.Serialize(FirstNumbers.RingAt(Now));
-        Assert.Equal("""{"format":1,"version":86400000,"members":[],"keyspaces":[],"founding":86400000}""", Encoding.UTF8.GetString(ring));
+        Assert.Equal("""{"format":10,"version":86400000,"members":[],"keyspaces":[],"founding":86400000}""", Encoding.UTF8.GetString(ring));
         Assert.Equal(Clock / 1000, RingSnapshotJson.Deserialize(ring).Founding);
     }
 

@@ -83,6 +83,7 @@ internal sealed class FrozenSystem : IDisposable
         if (File.Exists(dump))
         {
             await server.PsqlAsync(database, $"\\include '{dump}'");
+            await server.PsqlAsync(database, $"\\include '{Repository.PathOf("infra", "postgres", "02-orleans.sql")}'");
             await server.PsqlAsync(database, "SELECT multidc.nothing_was_lost()");
         }
 

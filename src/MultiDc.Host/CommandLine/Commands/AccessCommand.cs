@@ -77,8 +77,8 @@ internal static class AccessCommand
         var prefix = PrefixOption("Revoke only the permission for exactly this prefix.");
         var command = new Command(
             "revoke",
-            "Revoke permissions from a user. The change reaches all silos within a few seconds. Exits with code 8 if the user still has "
-            + "access through other roles.")
+            "Revoke permissions from a user. Without a keyspace or prefix, also delete the user's tokens. The change reaches all silos "
+            + "within a few seconds. Exits with code 8 if the user still has access through other roles.")
         { user, keyspace, prefix };
         return command.Connected(surroundings, parsed =>
         {

@@ -19,7 +19,7 @@ internal sealed class GrainsReport(GrainHistory history, IReadOnlyList<ClusterFa
                 return $"no {missing} has succeeded";
             }
 
-            // The program of an earlier release makes no cached reads.
+            // A short run may have made no cached reads.
             var hasTried = history.Calls.Any(static call => call.Kind == GrainHistory.CachedGet);
             return hasTried && CacheHits == 0 ? "no read was answered from a cache" : null;
         }
