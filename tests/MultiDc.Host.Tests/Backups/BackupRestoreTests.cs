@@ -86,7 +86,7 @@ public sealed class BackupRestoreTests : IDisposable
         Assert.Equal(2000, (await system.ListKeyspacesAsync())!.Single().MaxValueBytes);
 
         await system.CreateKeyspaceAsync("unused", 2);
-        var told = await run.DoAsync("restore", "--as", "unused");
+        var told = await run.DoAsync("restore", "--as", "unused", "--allow-lower-revisions");
         Assert.Equal(1000, (await system.ListKeyspacesAsync())!.Single(static one => one.Name == "unused").MaxValueBytes);
         Assert.Contains("which are not those of the backup: it has 2 shards, not 1", told, StringComparison.Ordinal);
     }

@@ -40,7 +40,7 @@ public sealed class NewestBackupTests : IAsyncLifetime, IDisposable
         Assert.Contains($"--backup {own} ", error, StringComparison.Ordinal);
         Assert.Contains("ClusterId 'staging'", error, StringComparison.Ordinal);
         Assert.Contains("\tClusterId 'staging'", await run.DoAsync("list"), StringComparison.Ordinal);
-        await run.DoAsync("restore", "--overwrite", "--backup", run.Newest.Id);
+        await run.DoAsync("restore", "--overwrite", "--allow-lower-revisions", "--backup", run.Newest.Id);
         Assert.Equal(["test"], system.StateOf("orders").Keys);
     }
 
@@ -68,7 +68,7 @@ public sealed class NewestBackupTests : IAsyncLifetime, IDisposable
     public async Task A_folder_of_one_other_system_leaves_nothing_to_choose()
     {
         await BackUpStagingAsync();
-        await run.DoAsync("restore", "--overwrite");
+        await run.DoAsync("restore", "--overwrite", "--allow-lower-revisions");
         Assert.Equal(["test"], system.StateOf("orders").Keys);
     }
 

@@ -1,6 +1,5 @@
 using MultiDc.Client;
 using MultiDc.Grains;
-using MultiDc.Ring;
 
 namespace MultiDc.Host.Tests.Backups;
 
@@ -13,10 +12,12 @@ internal sealed class RacingClient(IMultiDcClient inner, RacingClient.Moments mo
         string keyspace, WriteOperation operation, TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
         moments.OnWrite(keyspace, operation, () => Inner.WriteAsync(keyspace, operation, timeout, cancellationToken));
 
-    public override async Task<RingSnapshot?> GetRingAsync(CancellationToken cancellationToken = default)
+    public override async Task<ReadResult> GetAsync(
+        string keyspace, ReadOnlyMemory<byte> key, ReadLevel level, TimeSpan? timeout = null, CancellationToken cancellationToken = default)
     {
-        await moments.BeforeRing();
-        return await Inner.GetRingAsync(cancellationToken);
+        var result = await Inner.GetAsync(keyspace, key, level, timeout, cancellationToken);
+        await moments.AfterRead();
+        return result;
     }
 
     protected override IMultiDcClient Wrap(IMultiDcClient inner) => new RacingClient(inner, moments);
@@ -29,7 +30,7 @@ internal sealed class RacingClient(IMultiDcClient inner, RacingClient.Moments mo
         /// <summary>If set, it replaces the links of the inner client.</summary>
         public Routing.Links.IDatacenterLinks? Links { get; set; }
 
-        public Func<Task> BeforeRing { get; set; } = static () => Task.CompletedTask;
+        public Func<Task> AfterRead { get; set; } = static () => Task.CompletedTask;
 
         /// <summary>Holds back all writes to a keyspace until the action has run once.</summary>
         public void BeforeFirstWrite(string keyspace, Func<Task> act)

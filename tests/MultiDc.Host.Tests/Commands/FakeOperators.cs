@@ -12,6 +12,9 @@ internal sealed class FakeOperators : IDatacenterLinks
     /// <summary>The answer of each datacenter. Null: Orleans does not know the grain there yet.</summary>
     public Dictionary<DatacenterId, Func<object>?> Answers { get; } = [];
 
+    /// <summary>Datacenters whose balance cannot be read, whichever datacenter forwards the request.</summary>
+    public HashSet<DatacenterId> Broken { get; } = [];
+
     public List<string> Asked { get; } = [];
 
     /// <summary>Datacenters that get every question, and never answer.</summary>
@@ -60,7 +63,9 @@ internal sealed class FakeOperators : IDatacenterLinks
         public Task<OperatorReply> DrainSiloAsync(DatacenterId datacenter, string silo, bool isLeaving) =>
             AnswerAsync<OperatorReply>($"{(isLeaving ? "drain" : "keep")} {datacenter}/{silo}");
 
-        public Task<BalanceReport> GetBalanceAsync(DatacenterId datacenter) => AnswerAsync<BalanceReport>($"balance {datacenter}");
+        public Task<BalanceReport> GetBalanceAsync(DatacenterId datacenter) => all.Broken.Contains(datacenter)
+            ? throw new InvalidOperationException($"{datacenter} is broken")
+            : AnswerAsync<BalanceReport>($"balance {datacenter}");
 
         public Task<OperatorReply> AlterBalanceAsync(DatacenterId datacenter, BalanceChange change) =>
             AnswerAsync<OperatorReply>(string.Join(' ', new object?[]

@@ -86,7 +86,7 @@ public sealed class DoctorCommandTests : IDisposable
     public async Task A_datacenter_that_cannot_answer_hides_no_other_one()
     {
         operators.Usages.Remove(SampleFacts.East);
-        operators.Answers[SampleFacts.North] = static () => throw new InvalidOperationException("it is broken");
+        operators.Broken.Add(SampleFacts.North);
         var (exitCode, output, _) = await command.RunAsync("doctor");
         Assert.Equal(8, exitCode);
         Assert.DoesNotContain("nothing to mend", output);

@@ -105,7 +105,7 @@ public sealed class SplitTests(SplitCluster shared) : IClassFixture<SplitCluster
         await using var scan = App.ScanAsync(name, "row/").GetAsyncEnumerator();
         await scan.MoveNextAsync();
 
-        Assert.Contains("they lose their locks", await Client.RunAsync($"keyspace split {name} {after} --yes"), StringComparison.Ordinal);
+        Assert.Contains("writes wait for a few", await Client.RunAsync($"keyspace split {name} {after} --yes"), StringComparison.Ordinal);
         foreach (var entry in entries)
         {
             Assert.Equal($"{entry}", $"{scan.Current}");

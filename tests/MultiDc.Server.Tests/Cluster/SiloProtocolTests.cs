@@ -21,7 +21,8 @@ public sealed class SiloProtocolTests
     public async Task Presentations_are_refused_in_both_directions_until_the_silo_is_replaced(int protocol, int minimum, string reason)
     {
         var other = new OtherRelease();
-        await using var cluster = await StartAsync(new() { ShardCount = 1, ConfigureSilo = other.AddTo });
+        await using var cluster = await StartAsync(
+            new() { ShardCount = 1, ConfigureSilo = other.AddTo, ConfigureSiloOptions = static silo => silo.ShowCallsToFilters = true });
         await cluster.KillAsync("dc3");
         other.Become(protocol, minimum);
         await cluster.RestartAsync("dc3");
