@@ -16,8 +16,17 @@ internal sealed class RacingClient(IMultiDcClient inner, RacingClient.Moments mo
         string keyspace, ReadOnlyMemory<byte> key, ReadLevel level, TimeSpan? timeout = null, CancellationToken cancellationToken = default)
     {
         var result = await Inner.GetAsync(keyspace, key, level, timeout, cancellationToken);
-        await moments.AfterRead();
+        await moments.AfterRead(keyspace);
         return result;
+    }
+
+    public override async Task<ScanPage> ScanPageAsync(
+        string keyspace, ReadOnlyMemory<byte> prefix, int limit, ScanToken? token = null, TimeSpan? timeout = null,
+        CancellationToken cancellationToken = default)
+    {
+        var page = await Inner.ScanPageAsync(keyspace, prefix, limit, token, timeout, cancellationToken);
+        await moments.AfterPage(keyspace);
+        return page;
     }
 
     protected override IMultiDcClient Wrap(IMultiDcClient inner) => new RacingClient(inner, moments);
@@ -30,7 +39,9 @@ internal sealed class RacingClient(IMultiDcClient inner, RacingClient.Moments mo
         /// <summary>If set, it replaces the links of the inner client.</summary>
         public Routing.Links.IDatacenterLinks? Links { get; set; }
 
-        public Func<Task> AfterRead { get; set; } = static () => Task.CompletedTask;
+        public Func<string, Task> AfterRead { get; set; } = static _ => Task.CompletedTask;
+
+        public Func<string, Task> AfterPage { get; set; } = static _ => Task.CompletedTask;
 
         /// <summary>Holds back all writes to a keyspace until the action has run once.</summary>
         public void BeforeFirstWrite(string keyspace, Func<Task> act)

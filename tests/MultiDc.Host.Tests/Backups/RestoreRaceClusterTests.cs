@@ -24,9 +24,15 @@ public sealed class RestoreRaceClusterTests
         var saved = (await orders.GetEntryAsync("plain"))!.ModifyRevision;
         await run.DoAsync("create", "--keyspace", "orders", "--timeout", "60");
 
-        // The restore reads the revisions after its last look at the keys, and just before the replacement.
-        var early = new Lazy<Task>(() => Task.WhenAll(older.PutAsync("written", "paid"), older.DeleteAsync("deleted-before")));
-        moments.AfterRead = () => early.Value;
+        // The restore checks for keys twice: before it verifies the backup, and just before the replacement.
+        var checks = 0;
+        moments.AfterPage = async keyspace =>
+        {
+            if (keyspace == "older" && ++checks == 2)
+            {
+                await Task.WhenAll(older.PutAsync("written", "paid"), older.DeleteAsync("deleted-before"));
+            }
+        };
         moments.BeforeFirstWrite("older", () => older.DeleteAsync("deleted-after"));
         var (exitCode, _, error) = await run.RunAsync("restore", "--as", "older", "--timeout", "60");
 
@@ -42,7 +48,7 @@ public sealed class RestoreRaceClusterTests
         await cluster.Client.Keyspace("flags").WithTimeout(MultiDcTestCluster.Patience).PutAsync("flag", "saved");
         using var ofFlags = new BackupRun(new RacingClient(cluster.ClientIn("dc2"), moments));
         await ofFlags.DoAsync("create", "--keyspace", "flags", "--timeout", "60");
-        moments.AfterRead = () => flags.PutAsync("flag", "set");
+        moments.AfterRead = keyspace => keyspace == "older-flags" ? flags.PutAsync("flag", "set") : Task.CompletedTask;
         Assert.Equal(3, (await ofFlags.RunAsync("restore", "--as", "older-flags", "--timeout", "60")).ExitCode);
         Assert.Equal("set", await flags.GetStringAsync("flag"));
 
