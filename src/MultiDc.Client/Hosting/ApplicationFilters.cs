@@ -48,6 +48,9 @@ internal static partial class ApplicationFilters
                 return new Incoming(filter, server);
             })));
 
+    /// <summary>The class of a filter as it was registered.</summary>
+    public static Type TypeOf(IIncomingGrainCallFilter filter) => filter is Incoming skipping ? skipping.FilterType : filter.GetType();
+
     // Orleans' own filters, such as those for traces, see all calls.
     private static bool IsOfApplication(object filter, Assembly? server) =>
         filter.GetType().Assembly != server && !OrleansFilters.IsBuiltIn(filter.GetType());
@@ -68,6 +71,8 @@ internal static partial class ApplicationFilters
 
     private sealed class Incoming(IIncomingGrainCallFilter filter, Assembly server) : IIncomingGrainCallFilter
     {
+        public Type FilterType => filter.GetType();
+
         // The ticks of a grain's timers pass the filters too, as calls to an interface of Orleans.
         public Task Invoke(IIncomingGrainCallContext context) =>
             IsOwn(context, server) || (context.Grain.GetType().Assembly == server && context.SourceId == context.TargetId)
