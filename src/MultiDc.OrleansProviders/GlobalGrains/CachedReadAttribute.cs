@@ -7,7 +7,8 @@ namespace MultiDc.OrleansProviders;
 /// <remarks>
 /// Put it on a method of a grain interface, together with <c>[ReadOnly]</c>. It promises that the result depends only on the grain's
 /// memory, the arguments and the <see cref="RequestContext"/>, and that this memory changes only within calls that lack <c>[ReadOnly]</c>.
-/// <see cref="MultiDcGlobalGrainOptions.CheckCachedReads"/> finds methods that break this promise.
+/// <see cref="MultiDcGlobalGrainOptions.CheckCachedReads"/> finds methods that break this promise. If the application has incoming call
+/// filters, results are cached only if all of them are among the <see cref="MultiDcGlobalGrainOptions.SkippableFilters"/>.
 /// </remarks>
 /// <example>
 /// <code>

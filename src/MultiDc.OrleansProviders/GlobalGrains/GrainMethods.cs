@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Reflection;
-using MultiDc.OrleansProviders.GlobalGrains.Relay;
 using MultiDc.OrleansProviders.OrleansInternals;
 using Orleans.Concurrency;
 using Orleans.Serialization.Invocation;
@@ -25,11 +24,8 @@ internal static class GrainMethods
     private static readonly ConcurrentDictionary<(Type Request, string Method), MethodKind> Kinds = new();
     private static readonly ConcurrentDictionary<Type, bool> CachingClasses = new();
 
-    public static MethodKind KindOf(IInvokable request)
-    {
-        var inner = request is Envelope envelope ? envelope.Inner : request;
-        return Kinds.GetOrAdd((inner.GetType(), inner.GetMethodName()), static (_, found) => Classify(found), inner);
-    }
+    public static MethodKind KindOf(IInvokable request) =>
+        Kinds.GetOrAdd((request.GetType(), request.GetMethodName()), static (_, found) => Classify(found), request);
 
     public static bool HasCachedReads(Type grainClass) =>
         CachingClasses.GetOrAdd(grainClass, static type => InterfaceMethodsOf(type).Any(IsMarked));

@@ -56,6 +56,17 @@ public sealed class MultiDcGlobalGrainOptions : MultiDcProviderOptions
     public long CachedReadBytes { get; set; } = 64 << 20;
 
     /// <summary>
+    /// The incoming call filters that a cached read may skip. While any other filter applies to a <see cref="CachedReadAttribute"/> method
+    /// in this silo, its results are not cached. Default: none.
+    /// </summary>
+    /// <remarks>
+    /// Add a filter's class only if its decision depends on nothing but the caller, the request, the <see cref="RequestContext"/> and the
+    /// grain's memory. A filter that checks an expiry time or a revocation list does not qualify. A grain class that implements
+    /// <see cref="IIncomingGrainCallFilter"/>, and a request class that <c>[InvokableBaseType]</c> names, count as filters too.
+    /// </remarks>
+    public ISet<Type> SkippableFilters { get; } = new HashSet<Type>();
+
+    /// <summary>
     /// For tests: also sends each cached read to its grain, and throws <see cref="InvalidOperationException"/> if the cached result is
     /// wrong. That finds methods which break the rules of <see cref="CachedReadAttribute"/>. Default: false, but true in the testing host.
     /// </summary>

@@ -1,3 +1,4 @@
+using MultiDc.OrleansProviders.GlobalGrains.Caching;
 using MultiDc.OrleansProviders.GlobalGrains.Core;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
 using MultiDc.OrleansProviders.GlobalGrains.Relay;
@@ -44,15 +45,22 @@ internal interface IGlobalGrainRules
     bool FollowsCallers(Type grainClass);
 }
 
-/// <summary>See <see cref="Caching.ReadCodec"/>.</summary>
+/// <summary>See <see cref="ReadCodec"/>.</summary>
 internal interface IReadCodec
 {
+    /// <summary>The key of a result that all callers share.</summary>
     byte[] KeyOf(RelayedCall call);
+
+    /// <summary>The key of a result that the owner's call filters have allowed for this caller.</summary>
+    byte[] KeyOfCaller(RelayedCall call);
 
     byte[] Write(Response response);
 
     Response Read(byte[] result);
 }
+
+/// <summary>Who may get the result of such a request to such a grain from a cache.</summary>
+internal delegate CacheScope CacheScopeProbe(Type grainClass, Type request);
 
 /// <summary>True if the activation was asked to migrate. Only Orleans' internals tell.</summary>
 internal delegate bool MigrationProbe(IGrainContext activation);

@@ -73,6 +73,7 @@ public static class MultiDcGlobalGrainExtensions
             static options => options.Configure<IServiceProvider>(static (place, provider) => place.Fill(provider)));
         services.Insert(0, ServiceDescriptor.Singleton<IIncomingGrainCallFilter, IncomingFilter>());
         services.AddSingleton<IConfigureGrainContextProvider, IncomingFilter>()
+            .AddSingleton<IConfigureGrainContextProvider, InterleavingPredicates>()
             .AddSingleton<IConfigureGrainTypeComponents, CallingGrain>()
             .AddSingleton<IGrainPropertiesProvider, GlobalTypes.Publisher>()
             .AddSingleton<ILifecycleParticipant<ISiloLifecycle>, Lifecycle>()
@@ -95,6 +96,8 @@ public static class MultiDcGlobalGrainExtensions
             .AddSingleton<ActivationGuard>().AddSingleton<CallRouter>().AddSingleton<CallReceiver>().AddSingleton<StaleAddresses>()
             .AddSingleton<RelayIdentity>().AddSingleton<RelayLinks>().AddSingleton<RelayListener>().AddSingleton<LinkMonitor>()
             .AddSingleton<ReadCache>().AddSingleton<ReadPermits>().AddSingleton<IReadCodec, ReadCodec>().AddSingleton<GrainMover>()
+            .AddSingleton<FilterCatalog>()
+            .AddSingleton<CacheScopeProbe>(static provider => provider.GetRequiredService<FilterCatalog>().ScopeOf)
             .AddSingleton<IClusterDelivery>(static provider => provider.GetRequiredService<ClusterDelivery>())
             .AddSingleton<IRelayLinks>(static provider => provider.GetRequiredService<RelayLinks>())
             .AddSingleton<IRelayListener>(static provider => provider.GetRequiredService<RelayListener>())
@@ -123,7 +126,11 @@ public static class MultiDcGlobalGrainExtensions
     /// </example>
     public static IClientBuilder UseMultiDcGlobalGrains(this IClientBuilder builder)
     {
-        TryAddRelay<ClientMessagingOptions>(builder.Services);
+        if (TryAddRelay<ClientMessagingOptions>(builder.Services))
+        {
+            builder.Services.Insert(0, ServiceDescriptor.Singleton<IIncomingGrainCallFilter, OriginalCaller>());
+        }
+
         return builder;
     }
 
@@ -173,6 +180,11 @@ public static class MultiDcGlobalGrainExtensions
         public void Participate(ISiloLifecycle lifecycle)
         {
             services.GetService<GrainsBeforeReplicas>()?.AfterGrains = StopIfAloneAsync;
+            lifecycle.Subscribe(nameof(IncomingFilter), ServiceLifecycleStage.First, _ =>
+            {
+                IncomingFilter.MoveToFront(OrleansRuntime.IncomingFiltersOf(services));
+                return Task.CompletedTask;
+            });
             lifecycle.Subscribe(nameof(SiloUpkeep), ServiceLifecycleStage.ApplicationServices, static _ => Task.CompletedTask, StopAsync);
             lifecycle.Subscribe(
                 nameof(SiloUpkeep), ServiceLifecycleStage.Active,

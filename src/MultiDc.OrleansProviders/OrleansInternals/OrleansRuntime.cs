@@ -49,11 +49,11 @@ internal static class OrleansRuntime
     public static bool IsCancellation(IGrainCallContext call) => call.InterfaceName == Cancellation.FullName;
 
     /// <summary>
-    /// Adds a filter that runs after all registered ones, which the order of registration cannot ensure. Call it at the first stage of the
-    /// silo's lifecycle, before any call arrives.
+    /// The silo's incoming filters, outermost first. The order of registration cannot ensure a filter's place, so change this list instead.
+    /// Do that at the first stage of the silo's lifecycle, before any call arrives.
     /// </summary>
-    public static void AddInnermostFilter(IServiceProvider services, IIncomingGrainCallFilter filter) =>
-        CallFilters.Get<List<IIncomingGrainCallFilter>>(services.GetRequiredService(RuntimeClient.Type)).Add(filter);
+    public static List<IIncomingGrainCallFilter> IncomingFiltersOf(IServiceProvider services) =>
+        CallFilters.Get<List<IIncomingGrainCallFilter>>(services.GetRequiredService(RuntimeClient.Type));
 
     /// <summary>Ends the waits of a deactivation that has begun, as its timeout would. A second <c>Deactivate</c> does not.</summary>
     public static void CancelDeactivationWaits(IGrainContext grain) => CancelPendingOperations.Invoke(grain);

@@ -14,7 +14,7 @@ internal sealed class OutboxFilter(IServiceProvider services) : IIncomingGrainCa
 
     public void Participate(ISiloLifecycle lifecycle) => lifecycle.Subscribe(nameof(OutboxFilter), ServiceLifecycleStage.First, _ =>
     {
-        OrleansRuntime.AddInnermostFilter(services, this);
+        OrleansRuntime.IncomingFiltersOf(services).Add(this);
         return Task.CompletedTask;
     });
 

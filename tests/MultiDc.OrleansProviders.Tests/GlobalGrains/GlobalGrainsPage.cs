@@ -39,6 +39,14 @@ internal static class GlobalGrainsPage
         #endregion
     }
 
+    public static void SkipFilter(ISiloBuilder silo)
+    {
+        #region Skipping
+        silo.AddIncomingGrainCallFilter<TenantFilter>()
+            .UseMultiDcGlobalGrains(options => options.SkippableFilters.Add(typeof(TenantFilter)));
+        #endregion
+    }
+
     public static async Task TestGlobalGrainsAsync()
     {
         #region Their test
@@ -48,5 +56,10 @@ internal static class GlobalGrainsPage
         await cluster.KillAsync("dc1");
         Assert.Equal(2, await shop.GrainsIn("dc2").GetGrain<ICartGrain>("ann").AddAsync("milk"));
         #endregion
+    }
+
+    private sealed class TenantFilter : IIncomingGrainCallFilter
+    {
+        public Task Invoke(IIncomingGrainCallContext context) => context.Invoke();
     }
 }

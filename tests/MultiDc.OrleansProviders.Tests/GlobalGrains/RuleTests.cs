@@ -116,6 +116,7 @@ public sealed class RuleTests : ProviderTests
         {
             Target = Given.Ada, Interface = new("cart"), Options = InvokeMethodOptions.ReadOnly, Request = new Envelope(),
             Context = [new("user", "ada")], Version = 2, Successor = "us", Cluster = "eu", Sender = "7", Step = CacheStep.Renew, Epoch = 3,
+            Caller = GrainId.Create("user", "bob"),
         };
         new Frame(FrameKind.CallByClaim, 5, 30_000, [1, 2]).WriteHeader(header);
         string[] lines =
@@ -143,7 +144,8 @@ public sealed class RuleTests : ProviderTests
             Line(keys.SiloStatus("7"), new SiloReport(12, 3, null) { Place = new("eu", "east") }),
             Line(keys.Owner(Given.Ada), Claim.ReservedFor("us") with { FollowsCallers = true }),
             string.Join(' ', Enum.GetValues<CacheStep>().Select(static step => $"{step}={step:D}")),
-            Convert.ToHexString(serializer.SerializeToArray<object>(new CacheGrant(3, TimeSpan.FromSeconds(2), [1, 2]))),
+            Convert.ToHexString(serializer.SerializeToArray<object>(new CacheGrant(3, TimeSpan.FromSeconds(2), [1, 2], IsShared: true))),
+            $"{OriginalCaller.Key} {Convert.ToHexString(serializer.SerializeToArray<object>(KeyValuePair.Create(Given.Ada, Given.Ada)))}",
         ];
         var file = Repository.PathOf("tests/MultiDc.OrleansProviders.Tests/Formats/global-grains-1-extended.txt");
         if (Environment.GetEnvironmentVariable("MULTIDC_REWRITE") == "1")
@@ -158,6 +160,20 @@ public sealed class RuleTests : ProviderTests
         Assert.Equal(earlier[..5], lines[..5]);
 
         static string Line<T>(string key, T value) => $"{key} {Encoding.UTF8.GetString(StoredValue.OfJson(value))}";
+    }
+
+    [Fact]
+    [Trait("Check", "true")]
+    public void A_call_of_the_previous_release_names_no_caller_and_its_grant_is_not_shared()
+    {
+        var serializer = Silo(static _ => { }).GetRequiredService<Serializer>();
+        var lines = File.ReadAllLines(Repository.PathOf("tests/MultiDc.OrleansProviders.Tests/Formats/relay-0.6.0.txt"));
+
+        var call = serializer.Deserialize<ClientRequest>(Convert.FromHexString(lines[0]))!.Call;
+        var grant = Assert.IsType<CacheGrant>(serializer.Deserialize<object>(Convert.FromHexString(lines[1])));
+
+        Assert.Equal((Given.Ada, 3, null), (call.Target, call.Epoch, call.Caller));
+        Assert.Equal((3, false), (grant.Epoch, grant.IsShared));
     }
 
     [Theory]

@@ -25,7 +25,7 @@ public sealed class World : IAsyncLifetime
     private readonly ConcurrentDictionary<string, (AppHost Host, JumpingTime Time)> silos = new();
     private readonly ConcurrentDictionary<(string Silo, string Key), WriteFault> faults = new();
     private int cutAttempts;
-    private IHost client = null!;
+    private IHost? client;
 
     public InMemoryMultiDc Store { get; } = new();
 
@@ -58,7 +58,7 @@ public sealed class World : IAsyncLifetime
     public static void KeepClasses(ISiloBuilder silo, params Type[] kept) => silo.Services.PostConfigure<GrainTypeOptions>(
         options => options.Classes.RemoveWhere(type => type.Assembly == typeof(World).Assembly && !kept.Contains(type)));
 
-    public IServiceProvider ServicesOf(string caller) => caller == "client" ? client.Services : this[caller].Services;
+    public IServiceProvider ServicesOf(string caller) => caller == "client" ? client!.Services : this[caller].Services;
 
     /// <summary>Gives a fault to the silo's next write whose first key begins so.</summary>
     public void OnNextWrite(string silo, string key, WriteFault fault) => faults[(silo, key)] = fault;
@@ -87,18 +87,18 @@ public sealed class World : IAsyncLifetime
 
     public async Task DisposeAsync()
     {
-        await client.StopAsync();
-        client.Dispose();
+        await (client?.StopAsync() ?? Task.CompletedTask);
+        client?.Dispose();
         await Task.WhenAll(silos.Values.Select(static silo => silo.Host.DisposeAsync().AsTask()));
         Store.Dispose();
     }
 
-    public async Task<IHost> ConnectAsync(Action<IClientBuilder> configure)
+    public async Task<IHost> ConnectAsync(Action<IClientBuilder> configure, string cluster = "eu")
     {
         var builder = Host.CreateEmptyApplicationBuilder(new());
         builder.UseOrleansClient(orleans => configure(orleans.UseTransactions().AddActivityPropagation()
-            .UseStaticClustering(new IPEndPoint(IPAddress.Loopback, this["eu"].GatewayPort))
-            .Configure<ClusterOptions>(static options => options.ClusterId = "eu")));
+            .UseStaticClustering(new IPEndPoint(IPAddress.Loopback, this[cluster].GatewayPort))
+            .Configure<ClusterOptions>(options => options.ClusterId = cluster)));
         var host = builder.Build();
         await host.StartAsync();
         return host;
@@ -125,7 +125,7 @@ public sealed class World : IAsyncLifetime
                 typeof(PriceGrain));
             silo.Configure<ClusterOptions>(options => options.ClusterId = name.TrimEnd('2')).Configure<SiloOptions>(o => o.SiloName = name)
                 .UseMultiDcClustering().AddMultiDcGrainStorageAsDefault().UseMultiDcReminderService().UseTransactions()
-                .AddLogStorageBasedLogConsistencyProvider().AddIncomingGrainCallFilter(call => Note(call, "arrives"))
+                .AddLogStorageBasedLogConsistencyProvider().AddIncomingGrainCallFilter(new Arrivals(this))
                 .Configure<GrainCollectionOptions>(static options => options.DeactivationTimeout = LeaseTime)
                 .Configure<TransactionalStateOptions>(static options => options.LockTimeout = TimeSpan.FromMinutes(1));
             _ = name != "asia" ? silo.AddActivityPropagation()
@@ -135,6 +135,7 @@ public sealed class World : IAsyncLifetime
                 (options.AllApplicationGrains, options.LeaseTime, options.Reaches) = (true, LeaseTime, Reaches);
                 options.TidyPeriod = LeaseTime;
                 options.FollowCallers = true;
+                options.SkippableFilters.Add(typeof(Arrivals));
                 options.Home = grain => HomeOf($"{grain.Key}".Split('/')[0], name);
             });
             _ = name == "asia" ? silo : silo.AddOutgoingGrainCallFilter(call => Note(call, "leaves"));
@@ -197,6 +198,11 @@ public sealed class World : IAsyncLifetime
             return faults.TryRemove(armed, out var fault) ? fault : null;
         },
     };
+
+    private sealed class Arrivals(World world) : IIncomingGrainCallFilter
+    {
+        public Task Invoke(IIncomingGrainCallContext context) => world.Note(context, "arrives");
+    }
 
     private sealed class LevelRecorder(IMultiDcClient inner, ConcurrentQueue<(string Key, ReadLevel Level)> reads)
         : DelegatingMultiDcClient(inner)

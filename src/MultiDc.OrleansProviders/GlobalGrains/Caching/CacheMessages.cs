@@ -19,6 +19,8 @@ internal enum CacheStep : byte
 /// <param name="Epoch">Identifies the permit.</param>
 /// <param name="Duration">How long the permit lasts, counted from when the caller asked. Zero does not extend it.</param>
 /// <param name="Result">The serialized response of a read.</param>
+/// <param name="IsShared">True if other callers may get that result too.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.CacheGrant")]
 internal sealed record CacheGrant(
-    [property: Id(0)] long Epoch, [property: Id(1)] TimeSpan Duration, [property: Id(2)] byte[]? Result = null);
+    [property: Id(0)] long Epoch, [property: Id(1)] TimeSpan Duration, [property: Id(2)] byte[]? Result = null,
+    [property: Id(3)] bool IsShared = false);

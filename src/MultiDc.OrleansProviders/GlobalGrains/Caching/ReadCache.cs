@@ -27,11 +27,18 @@ internal sealed partial class ReadCache(
 
     /// <summary>Null on a miss.</summary>
     /// <param name="call">The call.</param>
-    /// <param name="key">Its key.</param>
+    /// <param name="key">The key of a result that all callers share.</param>
     /// <param name="callOwner">Makes the call without the cache, to check a hit.</param>
     public Task<Response>? TryAnswer(RelayedCall call, byte[] key, Func<RelayedCall, Task<Response>> callOwner)
     {
-        if (FindUsable(call.Target, key) is not { } result)
+        var result = FindUsable(call.Target, key);
+        if (result is null && table.Contains(call.Target))
+        {
+            key = codec.KeyOfCaller(call);
+            result = FindUsable(call.Target, key);
+        }
+
+        if (result is null)
         {
             return null;
         }
@@ -65,7 +72,7 @@ internal sealed partial class ReadCache(
                 return attempt;
             }
 
-            Store(cached, owner, grant, askedAt, key, result);
+            Store(cached, owner, grant, askedAt, grant.IsShared ? key : codec.KeyOfCaller(call), result);
             return new(codec.Read(result));
         }
         finally

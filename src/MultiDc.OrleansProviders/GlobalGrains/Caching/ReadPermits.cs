@@ -7,7 +7,8 @@ namespace MultiDc.OrleansProviders.GlobalGrains.Caching;
 
 /// <summary>Carries out what <see cref="PermitTable"/> decides in the silo that owns a grain.</summary>
 internal sealed partial class ReadPermits(
-    LocalSilo silo, IRelayLinks links, IReadCodec codec, GlobalGrainMetrics metrics, ILogger<ReadPermits> logger)
+    LocalSilo silo, IRelayLinks links, IReadCodec codec, CacheScopeProbe probeScope, GlobalGrainMetrics metrics,
+    ILogger<ReadPermits> logger)
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(50);
 
@@ -21,9 +22,18 @@ internal sealed partial class ReadPermits(
     /// <summary>Delivers a read whose caller wants to cache the result, and adds a grant if it may.</summary>
     public async Task<Attempt> ServeAsync(Ownership ownership, RelayedCall call, Func<Task<Attempt>> deliver)
     {
-        if (ownership is not { Reads: { } reads, Lease: { } lease } || TryList(ownership, reads, lease, call) is not { } listing)
+        var scope = ScopeOf(ownership, call);
+        if (scope == CacheScope.None || ownership is not { Reads: { } reads, Lease: { } lease }
+            || TryList(ownership, reads, lease, call) is not { } listing)
         {
             return await deliver().ConfigureAwait(false);
+        }
+
+        var isShared = scope == CacheScope.AllCallers;
+        if (isShared)
+        {
+            // The result's key omits the baggage, so the method must not see it.
+            Array.ForEach(ReadCodec.BaggageKeys, static key => RequestContext.Remove(key));
         }
 
         var attempt = await deliver().ConfigureAwait(false);
@@ -39,7 +49,7 @@ internal sealed partial class ReadPermits(
             grant = ownership.IsValid ? PermitTable.GrantAfterRead(listing, reads, lease.TimeLeft, Now) : null;
         }
 
-        return grant is null ? attempt : new(Response.FromResult(grant with { Result = codec.Write(response) }));
+        return grant is null ? attempt : new(Response.FromResult(grant with { Result = codec.Write(response), IsShared = isShared }));
     }
 
     /// <summary>Returns a response without a grant if the permit has ended.</summary>
@@ -127,11 +137,22 @@ internal sealed partial class ReadPermits(
         return Task.WhenAll(grains.Select(RevokeAsync));
     }
 
-    private Listing? TryList(Ownership ownership, ActivationReads reads, SiloLease lease, RelayedCall call)
+    private CacheScope ScopeOf(Ownership ownership, RelayedCall call)
     {
         // During a deployment, only the caller's version of the method may have the attribute.
-        if (call.Sender is null || !silo.View.Silos.TryGetValue(call.Sender, out var reader)
-            || GrainMethods.KindOf(call.Request) != MethodKind.CachedRead)
+        if (ownership.Context.GrainInstance is not { } grain || GrainMethods.KindOf(call.Request) != MethodKind.CachedRead)
+        {
+            return CacheScope.None;
+        }
+
+        // A silo that does not name the caller would give the result to all of its callers.
+        var scope = probeScope(grain.GetType(), call.Request.GetType());
+        return scope == CacheScope.OneCaller && call.Caller is null ? CacheScope.None : scope;
+    }
+
+    private Listing? TryList(Ownership ownership, ActivationReads reads, SiloLease lease, RelayedCall call)
+    {
+        if (call.Sender is null || !silo.View.Silos.TryGetValue(call.Sender, out var reader))
         {
             return null;
         }

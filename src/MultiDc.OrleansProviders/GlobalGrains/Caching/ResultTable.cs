@@ -9,7 +9,7 @@ internal readonly record struct CachedResult(byte[] Bytes, HeldPermit Permit);
 
 /// <summary>
 /// The reader's side of cached reads: results within a memory budget, and their permits. It has no clock and does no I/O. Only
-/// <see cref="Find"/> and <see cref="Bytes"/> are thread-safe.
+/// <see cref="Contains"/>, <see cref="Find"/> and <see cref="Bytes"/> are thread-safe.
 /// </summary>
 internal sealed class ResultTable(long maxBytes)
 {
@@ -27,6 +27,8 @@ internal sealed class ResultTable(long maxBytes)
     private TimeSpan sweptAt;
 
     public long Bytes { get; private set; }
+
+    public bool Contains(GrainId grain) => grains.ContainsKey(grain);
 
     public CachedResult? Find(GrainId grain, byte[] key)
     {

@@ -85,6 +85,18 @@ internal sealed partial class ActivationGuard(
         }
     }
 
+    /// <summary>An activation cannot tell who has invited it. So it is sent home if the invitation arrives with a client's call.</summary>
+    public void RefuseInvitationOfClient(Ownership ownership)
+    {
+        if (ownership.Grain.Equals(RequestContext.Get(InvitationKey)) && !ownership.IsOff
+            && !ClusterPlacement.BelongsHere(silo.State, ownership.Grain))
+        {
+            const string Why = "its home is another cluster";
+            ownership.Deactivate(Why);
+            throw new NotOwnerException(ownership.Grain, Why);
+        }
+    }
+
     private Task ChangeAsync(IIncomingGrainCallContext call, Ownership ownership, ActivationReads reads) =>
         permits.ChangeAsync(
             ownership, reads, () => ownership.IsValid ? call.Invoke() : throw new NotOwnerException(ownership.Grain, Ended));

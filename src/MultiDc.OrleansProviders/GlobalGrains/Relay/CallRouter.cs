@@ -47,8 +47,6 @@ internal sealed class CallRouter(
 
     public Task<Response> RouteAsync(RelayedCall call)
     {
-        // A client could have set it.
-        call.Step = CacheStep.None;
         if (call.Cluster is not null || call.Target.IsClient() || cache.KeyOf(call) is not { } key)
         {
             return RouteAsync(call, cacheKey: null);

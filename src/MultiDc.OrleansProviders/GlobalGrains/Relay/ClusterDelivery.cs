@@ -34,6 +34,11 @@ internal sealed class ClusterDelivery(IServiceProvider services, Type runtimeTyp
 
     private StaleAddresses? Stale => field ??= services.GetService<StaleAddresses>();
 
+    // Whom Orleans names as the sender of a message from here: the current grain, or else this process's own client.
+    private GrainId Sender => Contexts.GrainContext.GrainId;
+
+    private IGrainContextAccessor Contexts => field ??= services.GetRequiredService<IGrainContextAccessor>();
+
     private IGrainReferenceRuntime Runtime => field ??= CreateRuntime([]);
 
     public IGrainReferenceRuntime CreateRuntime(IEnumerable<IOutgoingGrainCallFilter> filters) =>
@@ -73,6 +78,7 @@ internal sealed class ClusterDelivery(IServiceProvider services, Type runtimeTyp
             }
 
             Stale?.Forget(call.Target);
+            OriginalCaller.Announce(call, Sender);
             var envelope = new Envelope { Inner = call.Request, Timeout = options == call.Options ? call.Remaining : OneWayPatience };
             await Runtime.InvokeMethodAsync(ReferenceTo(call), envelope, options);
             return new(envelope.Response);
@@ -101,6 +107,7 @@ internal sealed class ClusterDelivery(IServiceProvider services, Type runtimeTyp
     public async Task<Response> SendPlainAsync(RelayedCall call)
     {
         var options = call.Options & ~InvokeMethodOptions.OneWay;
+        OriginalCaller.Announce(call, Sender);
         var result = await Runtime.InvokeMethodAsync<object>(ReferenceTo(call), call.Request, options).ConfigureAwait(false);
         return result is null ? Response.Completed : Response.FromResult(result);
     }
@@ -134,8 +141,7 @@ internal sealed class ClusterDelivery(IServiceProvider services, Type runtimeTyp
     }
 
     // A silo that hosts MultiDc and enforces permissions disconnects a client that responds to anything but a grain.
-    private bool MustCallObserversFromGrain() =>
-        services.HostsMultiDc() && services.GetRequiredService<IGrainContextAccessor>().GrainContext.GrainId.IsClient();
+    private bool MustCallObserversFromGrain() => services.HostsMultiDc() && Sender.IsClient();
 
     // A silo is still active while it hands over its grains. Orleans may choose it again and again, not least because it is getting empty.
     private bool TryAskForThisSilo()

@@ -8,6 +8,7 @@ namespace MultiDc.OrleansProviders.GlobalGrains.Relay;
 /// Carries a request to a global grain in this cluster, with the time that its caller has left. A transactional request is a filter itself,
 /// which has run at the caller and needs the whole response. This hides that filter, and keeps the response.
 /// </summary>
+/// <remarks>The application never sees it: <see cref="IncomingFilter"/> and <see cref="InterleavingPredicates"/> open it.</remarks>
 [GenerateSerializer, Alias("MultiDc.Envelope")]
 internal sealed class Envelope : RequestBase, IOutgoingGrainCallFilter
 {
@@ -28,7 +29,7 @@ internal sealed class Envelope : RequestBase, IOutgoingGrainCallFilter
         Response = context.Response;
     }
 
-    // Filters of other grains may judge a request by its class, and any client can send this one.
+    // Only the silo of a global grain is sure to open it before the application's filters run.
     public override void SetTarget(ITargetHolder holder) => Inner.SetTarget(
         (holder as IGrainContext)?.GetComponent<Ownership>() is not null ? holder : throw new NotSupportedException(
             $"The target of {GetInterfaceName()} is not global in its silo. Use 'multidc grains off' while such a change is rolled out."));

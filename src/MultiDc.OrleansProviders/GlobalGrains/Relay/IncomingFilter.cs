@@ -1,15 +1,17 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection;
+using MultiDc.Client.Hosting;
 using MultiDc.Client.OrleansInternals;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.OrleansInternals;
 using Orleans.Metadata;
+using Orleans.Serialization.Invocation;
 
 namespace MultiDc.OrleansProviders.GlobalGrains.Relay;
 
 /// <summary>
-/// The first incoming filter. It puts the guard around global grains, and takes the calls of clients before the application's filters see
-/// them. It asks for other services late, because they need the filters.
+/// The first incoming filter. It shows the other filters the original request and caller, puts the guard around global grains, and takes
+/// the calls that clients send to the relay. It asks for other services late, because they need the filters.
 /// </summary>
 internal sealed class IncomingFilter(IServiceProvider services) : IIncomingGrainCallFilter, IConfigureGrainContextProvider
 {
@@ -23,16 +25,40 @@ internal sealed class IncomingFilter(IServiceProvider services) : IIncomingGrain
 
     private CallRouter Router => field ??= services.GetRequiredService<CallRouter>();
 
-    // A silo that hosts MultiDc keeps clients from Orleans' own interfaces. At the owner, the call comes from a silo.
+    // A silo that hosts MultiDc keeps clients from Orleans' own interfaces. The owner's silo may not host it.
     private IIncomingGrainCallFilter[] AccessFilters => field ??=
         [.. services.GetServices<IIncomingGrainCallFilter>().Where(HostedAccess.IsAccessFilter)];
 
+    /// <summary>The application can insert a filter before this one when it registers its services.</summary>
+    public static void MoveToFront(List<IIncomingGrainCallFilter> filters)
+    {
+        var own = filters.Single(static filter => ApplicationFilters.TypeOf(filter) == typeof(IncomingFilter));
+        filters.Remove(own);
+        filters.Insert(0, own);
+    }
+
     public Task Invoke(IIncomingGrainCallContext context)
     {
-        if (context.Request is ClientRequest request)
+        var isFromClient = ClientIds.IsExternal(context.SourceId);
+        if (isFromClient)
         {
-            var isForObserver = request.Call.Target.IsClient() && !ClientIds.IsExternal(context.SourceId);
-            return isForObserver ? CallObserverAsync(context, request.Call) : RouteAsync(context, request.Call, 0);
+            DropClaimsOfClient(context);
+        }
+
+        OriginalCaller.Show(context);
+        if (context.Request is ClientRequest { Call: var relayed })
+        {
+            RequireOriginal(relayed.Request);
+            return relayed.Target.IsClient() && !isFromClient
+                ? CallObserverAsync(context, relayed)
+                : RouteAsync(context, relayed.AcceptFrom(context.SourceId), 0);
+        }
+
+        var envelope = context.Request as Envelope;
+        if (envelope is not null)
+        {
+            RequireOriginal(isFromClient ? envelope : envelope.Inner);
+            IncomingCalls.ShowRequest(context, envelope.Inner);
         }
 
         if (context.Grain is HandoverGrain || StreamGrains.IsProgressQuestion(context.Request))
@@ -46,7 +72,7 @@ internal sealed class IncomingFilter(IServiceProvider services) : IIncomingGrain
         }
 
         // Only a transactional call in an envelope has a sender that can retry it.
-        return context.Request is Envelope envelope && OrleansTransactions.Describe(envelope.Inner) is { } call
+        return envelope is not null && OrleansTransactions.Describe(envelope.Inner) is { } call
             ? InvokeInTransactionAsync(context, ownership, call)
             : Guard.InvokeAsync(context, ownership);
     }
@@ -62,6 +88,15 @@ internal sealed class IncomingFilter(IServiceProvider services) : IIncomingGrain
         return configurator is not null;
     }
 
+    // A request inside another wrapper would reach the application's filters in disguise.
+    private static void RequireOriginal(IInvokable request)
+    {
+        if (request is Envelope or ClientRequest)
+        {
+            throw new UnauthorizedAccessException("Only a silo may wrap a request for a global grain.");
+        }
+    }
+
     // The application's filters are skipped, because they may demand a user.
     private static async Task ServePeerAsync(IIncomingGrainCallContext context)
     {
@@ -71,6 +106,19 @@ internal sealed class IncomingFilter(IServiceProvider services) : IIncomingGrain
         }
 
         context.Response = await context.Request.Invoke();
+    }
+
+    // A client can write anything into its request context, and an observer passes on what its own caller had there.
+    private void DropClaimsOfClient(IIncomingGrainCallContext context)
+    {
+        if (RequestContext.Get(ActivationGuard.InvitationKey) is not null && context.TargetContext.GetComponent<Ownership>() is { } invited)
+        {
+            Guard.RefuseInvitationOfClient(invited);
+        }
+
+        RequestContext.Remove(ActivationGuard.InvitationKey);
+        RequestContext.Remove(OutgoingFilter.SwitchKey);
+        RequestContext.Remove(StreamGrains.ClusterKey);
     }
 
     private async Task CallObserverAsync(IIncomingGrainCallContext context, RelayedCall call) =>
@@ -115,7 +163,7 @@ internal sealed class IncomingFilter(IServiceProvider services) : IIncomingGrain
         }
         else
         {
-            // Outside this grain, the call has a client's id as its source.
+            // Outside this grain, the message has a client's id as its sender, in case the receiver ignores the original caller.
             context.Response = await Task.Run(() => Router.RouteAsync(call));
         }
     }

@@ -13,8 +13,8 @@ namespace MultiDc.OrleansProviders.GlobalGrains.Relay;
 /// <summary>The last outgoing filter of silos and clients. It asks for other services late, because they need the filters.</summary>
 internal sealed partial class OutgoingFilter(IServiceProvider services, MessagingOptions messaging) : IOutgoingGrainCallFilter
 {
-    // In the request context: the revision of a switch that waits for this call chain.
-    private const string SwitchKey = "multidc.switch";
+    /// <summary>In the request context: the revision of a switch that waits for this call chain.</summary>
+    public const string SwitchKey = "multidc.switch";
 
     private readonly bool isSilo = messaging is SiloMessagingOptions;
     private readonly LocalStreams streams = new(services);
@@ -30,12 +30,19 @@ internal sealed partial class OutgoingFilter(IServiceProvider services, Messagin
     // A simulated silo has no directory cache.
     private StaleAddresses? Stale => field ??= services.GetService<StaleAddresses>();
 
+    // A simulated silo has none.
+    private IGrainContextAccessor? Contexts => field ??= services.GetService<IGrainContextAccessor>();
+
     private TimeProvider Time => isSilo ? Silo.Time : TimeProvider.System;
 
     public Task Invoke(IOutgoingGrainCallContext context)
     {
         var (target, request) = (context.TargetId, context.Request);
         CallingGrain.Of(context)?.Reads?.Disturb();
+
+        // These apply to one message. A grain inherits them, unchecked, while that message activates it.
+        RequestContext.Remove(OriginalCaller.Key);
+        RequestContext.Remove(ActivationGuard.InvitationKey);
         if (target.IsSystemTarget() || target.IsClient())
         {
             return isSilo && RelayedCall.IsToObserver(target, request) && !Router.IsLocalObserver(target)
@@ -137,6 +144,7 @@ internal sealed partial class OutgoingFilter(IServiceProvider services, Messagin
         Request = context.Request,
         Context = [.. RequestContext.Entries],
         Version = (context.Grain as GrainReference)?.InterfaceVersion ?? 0,
+        Caller = isSilo ? Contexts?.GrainContext.GrainId : null,
         Source = SourceOf(context),
         RoutingTimeout = StreamGrains.IsDelivery(context.Request) ? messaging.ResponseTimeout : null,
     }.Begin(context.Request.GetDefaultResponseTimeout() ?? messaging.ResponseTimeout, Time, cancellation);
@@ -154,8 +162,15 @@ internal sealed partial class OutgoingFilter(IServiceProvider services, Messagin
         else
         {
             // Orleans would run the request's own filter after this one. It must run once, around all attempts.
-            await own.Invoke(new CallContext(context, call, () => AnswerAsync(context, call)));
+            await own.Invoke(new CallContext(context, call, () => AnswerAfterOwnFilterAsync(context, call)));
         }
+    }
+
+    // That filter may have added to the request context, for example a token.
+    private Task AnswerAfterOwnFilterAsync(IOutgoingGrainCallContext context, RelayedCall call)
+    {
+        call.Context = [.. RequestContext.Entries];
+        return AnswerAsync(context, call);
     }
 
     private async Task AnswerAsync(IOutgoingGrainCallContext context, RelayedCall call)

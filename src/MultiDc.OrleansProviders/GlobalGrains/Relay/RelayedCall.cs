@@ -29,7 +29,7 @@ internal sealed class RelayedCall
 
     /// <summary>Orleans' request context.</summary>
     [Id(4)]
-    public KeyValuePair<string, object>[] Context { get; init; } = [];
+    public KeyValuePair<string, object>[] Context { get; set; } = [];
 
     /// <summary>The caller's version of the interface. Zero if it has none.</summary>
     [Id(5)]
@@ -53,6 +53,10 @@ internal sealed class RelayedCall
     /// <summary>The permit that a <see cref="CacheStep.Renew"/> extends.</summary>
     [Id(10)]
     public long Epoch { get; init; }
+
+    /// <summary>The source that call filters must see. A client's gateway sets it, and a silo of 0.6.0 leaves it null.</summary>
+    [Id(11)]
+    public GrainId? Caller { get; init; }
 
     [field: NonSerialized]
     public CallSource Source { get; init; }
@@ -93,6 +97,18 @@ internal sealed class RelayedCall
             }
         }
     }
+
+    /// <summary>Keeps only what a client could also choose in a direct call, and takes the current request context.</summary>
+    public RelayedCall AcceptFrom(GrainId? sender) => new RelayedCall
+    {
+        Target = Target,
+        Interface = Interface,
+        Options = Options,
+        Request = Request,
+        Context = [.. RequestContext.Entries],
+        Version = Version,
+        Caller = sender,
+    }.Begin(Remaining, Time, Cancellation);
 
     /// <summary>Starts the call's time in this process.</summary>
     public RelayedCall Begin(TimeSpan timeout, CancellationToken cancellation) => Begin(timeout, TimeProvider.System, cancellation);
