@@ -40,6 +40,10 @@ internal sealed class Receiver(StreamName stream, Subscriber subscriber, IEventH
         }
     }
 
+    /// <summary>Counts the consecutive events that have the same request context, which may name a user or a tenant.</summary>
+    public static int CountBatch(DeliveredEvent[] events, int first) =>
+        events.Skip(first).TakeWhile(one => one.Event.Context.AsSpan().SequenceEqual(events[first].Event.Context)).Count();
+
     /// <summary>The last handled event while a delivery of this epoch is in progress, and otherwise null.</summary>
     public Position? FindProgress(long ofEpoch)
     {
@@ -110,10 +114,6 @@ internal sealed class Receiver(StreamName stream, Subscriber subscriber, IEventH
             return !Outages.IsOutage(exception);
         }
     }
-
-    // A handler has one request context at a time, which may name a user or a tenant.
-    private static int CountBatch(DeliveredEvent[] events, int first) =>
-        events.Skip(first).TakeWhile(one => one.Event.Context.AsSpan().SequenceEqual(events[first].Event.Context)).Count();
 
     private async Task<bool> TryReportAsync(Delivery delivery)
     {

@@ -64,6 +64,22 @@ public sealed class BlockingEventTests(DeploymentWorld world)
     }
 
     [Fact]
+    public async Task An_event_does_not_pass_a_call_filter_behind_that_of_another_user()
+    {
+        var stream = NewStream("us");
+        await PublishAsync(stream, "ada", "hang");
+        await world.UntilAsync(() => world.Journal[stream.Key].Contains("hang"));
+
+        // These events gather while the handler hangs, so they are sent together.
+        await PublishAsync(stream, "ada", "allowed");
+        await PublishAsync(stream, "mallory", "forbidden");
+        await PublishAsync(stream, "ada", "next");
+        await Obedient.ReleaseAsync(world.Journal, stream.Key);
+
+        await world.ExpectAtLeastOnceAsync(stream.Key, "hang", "allowed", Parked, "next");
+    }
+
+    [Fact]
     public async Task An_operator_parks_the_event_in_which_a_handler_hangs()
     {
         var stream = NewStream("us");
