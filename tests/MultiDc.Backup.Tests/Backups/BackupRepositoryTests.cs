@@ -3,7 +3,7 @@ using MultiDc.Ring;
 
 namespace MultiDc.Backup.Tests.Backups;
 
-/// <summary>What only programs see of backups. The tests of the commands cover the rest.</summary>
+/// <summary>Progress, cancellation, errors and options, as a program sees them.</summary>
 public sealed class BackupRepositoryTests : IAsyncLifetime
 {
     private readonly TemporaryFolder folder = new();

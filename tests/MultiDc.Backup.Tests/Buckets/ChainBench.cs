@@ -80,6 +80,16 @@ internal sealed class ChainBench : IBackupStore
 
     public Writer Start(IMultiDcClient client, BackupSettings? settings = null) => new(this, client, settings ?? new());
 
+    /// <summary>Runs a writer until each keyspace has a new point, without consulting a clock.</summary>
+    public async Task BackUpAsync(BusySystem source)
+    {
+        var known = Objects.Keys.ToHashSet();
+        var keyspaces = (await source.ListKeyspacesAsync())!.Count;
+        await using var writer = Start(source);
+        await UntilAsync("new points", () => keyspaces == Objects.Keys.Except(known)
+            .Where(static name => name.EndsWith("-point", StringComparison.Ordinal)).DistinctBy(static name => name.Split('/')[1]).Count());
+    }
+
     public Task<ListedChain[]> ListAsync() => Bucket.ListLogsAsync("shop", default);
 
     /// <summary>Each point must be what the system had at its revisions, and the last one what it has now.</summary>

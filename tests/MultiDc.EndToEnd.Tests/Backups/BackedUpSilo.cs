@@ -1,4 +1,4 @@
-using MultiDc.Host.Tests.Buckets;
+using MultiDc.Backup.Tests.Buckets;
 using MultiDc.Testing;
 using MultiDc.Testing.Cluster;
 using Xunit.Abstractions;

@@ -1,7 +1,7 @@
 using MultiDc.Backup.Chains;
+using MultiDc.Backup.Tests.Buckets;
 using MultiDc.Client;
 using MultiDc.EndToEnd.Tests.Sizes;
-using MultiDc.Host.Tests.Buckets;
 using MultiDc.Testing.Cluster;
 using Xunit.Abstractions;
 

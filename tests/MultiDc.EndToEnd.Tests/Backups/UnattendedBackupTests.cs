@@ -1,7 +1,7 @@
 using System.Text;
 using MultiDc.Backup.Chains;
 using MultiDc.Backup.Stores;
-using MultiDc.Host.Tests.Buckets;
+using MultiDc.Backup.Tests.Buckets;
 using MultiDc.Testing.Cluster;
 using Xunit.Abstractions;
 

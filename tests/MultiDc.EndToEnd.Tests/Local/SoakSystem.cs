@@ -3,7 +3,7 @@ using System.Text.Json;
 using MultiDc.Backup;
 using MultiDc.Backup.Chains;
 using MultiDc.Backup.Stores;
-using MultiDc.Host.Tests.Buckets;
+using MultiDc.Backup.Tests.Buckets;
 using MultiDc.Testing.Cluster;
 
 namespace MultiDc.EndToEnd.Tests.Local;

@@ -1,11 +1,11 @@
 using MultiDc.Backup;
 using MultiDc.Backup.Chains;
 using MultiDc.Backup.Stores;
+using MultiDc.Backup.Tests.Buckets;
 using MultiDc.Client;
 using MultiDc.EndToEnd.Application;
 using MultiDc.EndToEnd.Tests.Sizes;
 using MultiDc.EndToEnd.Tests.Splits;
-using MultiDc.Host.Tests.Buckets;
 using Xunit.Abstractions;
 
 namespace MultiDc.EndToEnd.Tests.Streams;

@@ -6,7 +6,6 @@ using Microsoft.Extensions.Options;
 using MultiDc.Backup;
 using MultiDc.Client;
 using MultiDc.Host.Tests.Commands;
-using MultiDc.Host.Tests.Loading;
 using MultiDc.Ring;
 using MultiDc.Server.Hosting;
 using MultiDc.Testing.Cluster;

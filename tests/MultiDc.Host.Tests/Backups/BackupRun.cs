@@ -1,4 +1,4 @@
-using MultiDc.Backup;
+using MultiDc.Backup.Tests.Backups;
 using MultiDc.Client;
 using MultiDc.CommandLine;
 using MultiDc.CommandLine.Connecting;
@@ -8,13 +8,8 @@ using MultiDc.Testing.Cluster;
 namespace MultiDc.Host.Tests.Backups;
 
 /// <summary>Runs <c>multidc backup</c> with a client that the test has, in a folder of its own.</summary>
-internal sealed class BackupRun(IMultiDcClient client, TimeProvider? time = null) : IDisposable
+internal sealed class BackupRun(IMultiDcClient client, TimeProvider? time = null) : TemporaryBackupFolder
 {
-    private readonly TemporaryFolder folder = new();
-
-    /// <summary>The folder of the backups.</summary>
-    public string Path => System.IO.Path.Combine(folder.Path, "backups of shop");
-
     /// <summary>What the commands get instead of the folder.</summary>
     public string? Address { get; init; }
 
@@ -23,42 +18,6 @@ internal sealed class BackupRun(IMultiDcClient client, TimeProvider? time = null
 
     /// <summary>The environment that the commands see.</summary>
     public Dictionary<string, string> Variables { get; } = [];
-
-    public BackupFolder Folder => new(Path);
-
-    /// <summary>The newest backup.</summary>
-    public BackupManifest Newest => BackupManifest.Read(Folder, Folder.List()[^1]);
-
-    /// <summary>What a process would leave if it were killed now.</summary>
-    public string CopyFolder()
-    {
-        var copy = System.IO.Path.Combine(folder.Path, Guid.NewGuid().ToString("N"));
-        Directory.CreateDirectory(System.IO.Path.Combine(copy, "backups"));
-        File.Copy(System.IO.Path.Combine(Path, "format"), System.IO.Path.Combine(copy, "format"));
-
-        // The parts come last, so that all that the other files name are there.
-        foreach (var source in Directory.GetFiles(Folder.Unfinished).Concat(
-            Directory.EnumerateFiles(System.IO.Path.Combine(Path, "parts"), "*", SearchOption.AllDirectories)))
-        {
-            if (!source.EndsWith(".new", StringComparison.Ordinal))
-            {
-                var target = System.IO.Path.Combine(copy, System.IO.Path.GetRelativePath(Path, source));
-                Directory.CreateDirectory(System.IO.Path.GetDirectoryName(target)!);
-                using var from = new FileStream(source, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
-                using var to = File.Create(target);
-                from.CopyTo(to);
-            }
-        }
-
-        return copy;
-    }
-
-    /// <summary>Puts a copy in the place of the folder.</summary>
-    public void Replace(string copy)
-    {
-        Directory.Delete(Path, recursive: true);
-        Directory.Move(copy, Path);
-    }
 
     public Task<(int ExitCode, string Out, string Error)> RunAsync(string verb, params string[] arguments) =>
         RunAsync([verb, .. arguments], CancellationToken.None);
@@ -72,11 +31,11 @@ internal sealed class BackupRun(IMultiDcClient client, TimeProvider? time = null
         string[] words =
         [
             .. command.Skip(1)
-                .Select(word => System.IO.Path.GetExtension(word) is ".csv" or ".bin" ? System.IO.Path.Combine(folder.Path, word) : word),
+                .Select(word => System.IO.Path.GetExtension(word) is ".csv" or ".bin" ? System.IO.Path.Combine(Parent.Path, word) : word),
         ];
 
         // Administrative commands time out if the machine stalls. An operator would repeat them, and a restore needs its checkpoint then.
-        Variables.TryAdd("XDG_STATE_HOME", folder.Path);
+        Variables.TryAdd("XDG_STATE_HOME", Parent.Path);
         var attempts = 0;
         var (exitCode, _, error) = await Poll.UntilAsync(
             $"an outcome of '{string.Join(' ', command)}'", AttemptAsync, static result => result.ExitCode is not (4 or 5),
@@ -102,8 +61,6 @@ internal sealed class BackupRun(IMultiDcClient client, TimeProvider? time = null
         return error + output;
     }
 
-    public void Dispose() => folder.Dispose();
-
     private async Task<(int ExitCode, string Out, string Error)> InvokeAsync(
         string[] arguments, Stream rawInput, Stream rawOutput, CancellationToken cancellationToken)
     {
@@ -116,7 +73,7 @@ internal sealed class BackupRun(IMultiDcClient client, TimeProvider? time = null
             OpenOut = () => rawOutput,
             Error = TextWriter.Synchronized(error),
             ErrorIsTerminal = false,
-            WorkingFolder = folder.Path,
+            WorkingFolder = Parent.Path,
             Time = time ?? TimeProvider.System,
             Variable = Variables.GetValueOrDefault,
             Connect = (_, _, _) => Task.FromResult(new ClientConnection(client, static () => ValueTask.CompletedTask) { Links = Links }),

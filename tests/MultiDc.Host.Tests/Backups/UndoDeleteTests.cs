@@ -1,9 +1,9 @@
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Backup;
 using MultiDc.Backup.Chains;
+using MultiDc.Backup.Tests.Buckets;
 using MultiDc.Client;
 using MultiDc.Client.Hosting;
-using MultiDc.Host.Tests.Buckets;
 using MultiDc.Ring;
 using MultiDc.Testing.Cluster;
 using Orleans.Storage;

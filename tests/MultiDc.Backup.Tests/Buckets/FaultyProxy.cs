@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using MultiDc.Testing;
 
-namespace MultiDc.Host.Tests.Buckets;
+namespace MultiDc.Backup.Tests.Buckets;
 
 /// <summary>Passes requests on to a <see cref="BucketServer"/>. Each of its faults meets one request.</summary>
 internal sealed class FaultyProxy(int target) : IAsyncDisposable

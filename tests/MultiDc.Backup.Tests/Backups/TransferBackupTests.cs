@@ -4,7 +4,7 @@ using MultiDc.Client;
 using MultiDc.Grains;
 using MultiDc.Testing.Cluster;
 
-namespace MultiDc.Host.Tests.Backups;
+namespace MultiDc.Backup.Tests.Backups;
 
 /// <summary>Real datacenters that are backed up while money moves between shards. All accounts together always have nothing.</summary>
 [Collection(Alone.Name)]
@@ -22,8 +22,8 @@ public sealed class TransferBackupTests
         Assert.IsType<Applied>(await cluster.Client.AlterKeyspaceAsync("default", new() { TurnsTransactionsOn = true }));
         var user = await cluster.AddUserAsync("reader", "default", "", AccessRight.Read);
         await using var restricted = await MultiDcConnection.ConnectAsync(cluster.SettingsFor("dc1", user));
-        using var reader = new BackupRun(restricted);
-        using var run = new BackupRun(cluster.Client);
+        using var reader = new TestBackups(restricted);
+        using var backups = new TestBackups(cluster.Client);
         using var stop = new CancellationTokenSource();
         var moving = Task.WhenAll(Enumerable.Range(1, 8).Select(seed => Task.Run(() => TransferAsync(cluster.Client, seed, stop.Token))));
         try
@@ -34,15 +34,14 @@ public sealed class TransferBackupTests
                 await cluster.WaitAsync(
                     "more transfers", () => Task.FromResult(Volatile.Read(ref transfers)), count => count > before + 20,
                     static count => $"{count} transfers");
-                await run.DoAsync("create", "--timeout", "60");
-                Assert.Equal((0, true), (BalancesOf(run).Sum(), run.Newest.IsExact));
+                await backups.CreateAsync(new() { RequestTimeout = Patience });
+                Assert.Equal((0, true), (BalancesOf(backups).Sum(), backups.Newest.IsExact));
             }
 
             // On a slow machine the transfers can leave a gap, and then the reader gets a backup too.
             var refusal = await cluster.WaitAsync(
-                "the reader's refusal", () => reader.RunAsync("create", "--timeout", "60"), static ended => ended.ExitCode != 0,
-                static ended => ended.Out);
-            Assert.Contains("needs the 'write' permission on all of keyspace 'default'", refusal.Error, StringComparison.Ordinal);
+                "the reader's refusal", () => TryCreateAsync(reader, null), static failure => failure is not null, static _ => "a backup");
+            Assert.Contains("needs the 'write' permission on all of keyspace 'default'", refusal!.Message, StringComparison.Ordinal);
         }
         finally
         {
@@ -50,23 +49,29 @@ public sealed class TransferBackupTests
             await moving;
         }
 
-        await run.DoAsync("restore", "--as", "copy", "--timeout", "60");
+        await backups.RestoreAsync(new() { NewName = "copy", RequestTimeout = Patience });
         var restored = await cluster.Client.ScanAsync("copy", "", Patience).Select(static entry => NumberOf(entry.Value)).ToArrayAsync();
-        Assert.Equal(BalancesOf(run), restored);
+        Assert.Equal(BalancesOf(backups), restored);
         Assert.Contains(restored, static balance => balance != 0);
         Assert.True((await cluster.Client.ListKeyspacesAsync())!.Single(static one => one.Name == "copy").HasTransactions);
 
         // The last transfers may still be finishing.
         await cluster.WaitAsync(
-            "the reader's backup", () => reader.RunAsync("create", "--keyspace", "default", "--timeout", "60"),
-            static ended => ended.ExitCode == 0, static ended => ended.Error);
+            "the reader's backup", () => TryCreateAsync(reader, ["default"]), static failure => failure is null,
+            static failure => $"{failure?.Message}");
         Assert.Equal((0, true), (BalancesOf(reader).Sum(), reader.Newest.IsExact));
     }
 
+    private static Task<Exception?> TryCreateAsync(TestBackups backups, string[]? keyspaces) =>
+        Record.ExceptionAsync(() => backups.CreateAsync(new() { Keyspaces = keyspaces, RequestTimeout = Patience }));
+
     private static long NumberOf(ReadOnlyMemory<byte> value) => long.Parse(value.Span, CultureInfo.InvariantCulture);
 
-    private static long[] BalancesOf(BackupRun run) =>
-        [.. run.Newest.Keyspaces.Single().Parts.SelectMany(part => run.Folder.Read(part)).Select(static one => NumberOf(one.Value!.Value))];
+    private static long[] BalancesOf(TestBackups backups) =>
+    [
+        .. backups.Newest.Keyspaces.Single().Parts.SelectMany(part => backups.Folder.Read(part))
+            .Select(static one => NumberOf(one.Value!.Value)),
+    ];
 
     private async Task TransferAsync(IMultiDcClient client, int seed, CancellationToken stop)
     {

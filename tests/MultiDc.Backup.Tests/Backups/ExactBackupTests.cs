@@ -1,18 +1,18 @@
-using MultiDc.Backup.Tests.Backups;
 using MultiDc.Ring;
+using static MultiDc.Backup.Tests.Backups.TestBackups;
 
-namespace MultiDc.Host.Tests.Backups;
+namespace MultiDc.Backup.Tests.Backups;
 
 /// <summary>Backups of keyspaces with transactions, beside others, in memory.</summary>
 public sealed class ExactBackupTests : IDisposable
 {
     private static readonly KeyspaceDescriptor Bank = new("bank", 3, default) { HasTransactions = true };
     private readonly BusySystem system = new(TimeProvider.System);
-    private readonly BackupRun run;
+    private readonly TestBackups backups;
 
-    public ExactBackupTests() => run = new(system);
+    public ExactBackupTests() => backups = new(system);
 
-    public void Dispose() => run.Dispose();
+    public void Dispose() => backups.Dispose();
 
     [Theory]
     [InlineData(false)]
@@ -21,19 +21,19 @@ public sealed class ExactBackupTests : IDisposable
     {
         await CreateAsync(Bank, Bank with { Name = "fund" }, new("shop", 2, default));
         system.BeforeRevision = isBusy ? () => system.Put("shop", "key", "late") : static () => { };
-        var told = await run.DoAsync("create");
+        await backups.CreateAsync();
 
         Assert.Equal(["bank fund"], system.Cuts);
-        Assert.Equal(!isBusy, run.Newest.IsExact);
-        Assert.Equal(isBusy, told.Contains("bank, fund: all shards are as they were at ", StringComparison.Ordinal));
-        Assert.Equal([1, 1, 1], run.Newest.Keyspaces.Select(static one => one.Keys));
+        Assert.Equal(!isBusy, backups.Newest.IsExact);
+        Assert.Equal(isBusy, backups.Notices.Contains("bank, fund: all shards are as they were at ", StringComparison.Ordinal));
+        Assert.Equal([1, 1, 1], backups.Newest.Keyspaces.Select(static one => one.Keys));
     }
 
     [Fact]
     public async Task Transactions_that_are_turned_on_meanwhile_count()
     {
         await CreateAsync(Bank with { HasTransactions = false });
-        await run.DoAsync("create");
+        await backups.CreateAsync();
         Assert.Empty(system.Cuts);
 
         var read = 0;
@@ -42,10 +42,10 @@ public sealed class ExactBackupTests : IDisposable
             read++;
             Assert.IsType<Applied>(system.AlterKeyspaceAsync("bank", new() { TurnsTransactionsOn = true }).GetAwaiter().GetResult());
         };
-        await run.DoAsync("create");
+        await backups.CreateAsync();
 
         Assert.Equal(["bank"], system.Cuts);
-        Assert.Equal((1, true), (read, run.Newest.Keyspaces.Single().Settings.HasTransactions));
+        Assert.Equal((1, true), (read, backups.Newest.Keyspaces.Single().Settings.HasTransactions));
     }
 
     [Fact]
@@ -53,27 +53,28 @@ public sealed class ExactBackupTests : IDisposable
     {
         await CreateAsync(Bank);
         system.BeforeCut = () => system.Failures.Enqueue(RejectionReason.Unavailable);
-        var (exitCode, _, error) = await run.RunAsync("create");
-        Assert.Equal(5, exitCode);
-        Assert.Contains("the backup of bank must be a consistent snapshot", error, StringComparison.Ordinal);
-        Assert.Empty(run.Folder.List());
+        var failure = await FailsAsync(BackupError.Unavailable, backups.CreateAsync());
+        Assert.Contains("the backup of bank must be a consistent snapshot", failure.Message, StringComparison.Ordinal);
+        Assert.Empty(backups.Folder.List());
 
         system.BeforeCut = () => system.Put("bank", "later", "2");
-        Assert.Contains("were read before", await run.DoAsync("create"), StringComparison.Ordinal);
-        Assert.Equal((2, true), (run.Newest.Keys, run.Newest.IsExact));
+        await backups.CreateAsync();
+        Assert.Contains("were read before", backups.Notices, StringComparison.Ordinal);
+        Assert.Equal((2, true), (backups.Newest.Keys, backups.Newest.IsExact));
     }
 
     [Fact]
     public async Task A_restore_turns_transactions_on_unless_the_keyspace_has_a_policy_of_its_own()
     {
         await CreateAsync(Bank);
-        await run.DoAsync("create");
+        await backups.CreateAsync();
         await system.CreateKeyspaceAsync("empty", 3);
         await system.CreateKeyspaceAsync(new KeyspaceDescriptor("own", 3, default) { MaxValueBytes = 100 });
 
-        await run.DoAsync("restore", "--as", "new");
-        await run.DoAsync("restore", "--as", "empty");
-        Assert.Contains("alter own --transactions on'", await run.DoAsync("restore", "--as", "own"), StringComparison.Ordinal);
+        await backups.RestoreAsync(new() { NewName = "new" });
+        await backups.RestoreAsync(new() { NewName = "empty" });
+        await backups.RestoreAsync(new() { NewName = "own" });
+        Assert.Contains("alter own --transactions on'", backups.Notices, StringComparison.Ordinal);
         Assert.Equal(
             ["bank", "empty", "new"],
             (await system.ListKeyspacesAsync())!.Where(static one => one.HasTransactions).Select(static one => one.Name));

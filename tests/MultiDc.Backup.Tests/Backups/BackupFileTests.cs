@@ -1,32 +1,31 @@
 using System.Text;
-using MultiDc.Backup;
-using MultiDc.Backup.Tests.Backups;
 using MultiDc.Client;
 using MultiDc.Ring;
+using static MultiDc.Backup.Tests.Backups.TestBackups;
 
-namespace MultiDc.Host.Tests.Backups;
+namespace MultiDc.Backup.Tests.Backups;
 
 /// <summary>The files of a backup: their bytes, and what is said when they are damaged.</summary>
 public sealed class BackupFileTests : IDisposable
 {
     // A backup of format 1, which every version reads.
-    private static readonly string Golden = Repository.PathOf("tests", "MultiDc.Host.Tests", "Backups", "Golden");
+    private static readonly string Golden = Repository.PathOf("tests", "MultiDc.Backup.Tests", "Backups", "Golden");
 
-    private readonly BackupRun run = new(new BusySystem(TimeProvider.System));
+    private readonly TestBackups backups = new(new BusySystem(TimeProvider.System));
 
-    public BackupFileTests() => run.Folder.Open().Dispose();
+    public BackupFileTests() => backups.Folder.Open().Dispose();
 
-    public void Dispose() => run.Dispose();
+    public void Dispose() => backups.Dispose();
 
     [Fact]
     [Trait("Check", "true")]
     public void A_backup_has_the_same_bytes_as_ever_except_for_its_formats()
     {
-        var manifest = run.Folder.ManifestOf(Store().Id);
-        var files = FilesIn(run.Path).Where(static file => file != "lock").ToArray();
+        var manifest = backups.Folder.ManifestOf(Store().Id);
+        var files = FilesIn(backups.Path).Where(static file => file != "lock").ToArray();
         Assert.Equal(FilesIn(Golden), files);
         Assert.All(files.Where(static file => !file.EndsWith(".jsonl", StringComparison.Ordinal)), file =>
-            Assert.Equal(File.ReadAllBytes(Path.Combine(Golden, file)), File.ReadAllBytes(Path.Combine(run.Path, file))));
+            Assert.Equal(File.ReadAllBytes(Path.Combine(Golden, file)), File.ReadAllBytes(Path.Combine(backups.Path, file))));
         Assert.Equal(File.ReadAllBytes($"{Golden}-format-3.jsonl"), File.ReadAllBytes(manifest));
     }
 
@@ -34,17 +33,17 @@ public sealed class BackupFileTests : IDisposable
     public void A_backup_of_format_1_is_read_whole()
     {
         var written = Store();
-        var manifest = run.Folder.ManifestOf(written.Id);
-        File.Copy(Path.Combine(Golden, Path.GetRelativePath(run.Path, manifest)), manifest, overwrite: true);
+        var manifest = backups.Folder.ManifestOf(written.Id);
+        File.Copy(Path.Combine(Golden, Path.GetRelativePath(backups.Path, manifest)), manifest, overwrite: true);
 
-        (run.Newest with { Id = "2026-12-23T00-00-00Z" }).Write(run.Folder);
-        (written with { Id = "2026-12-24T00-00-00Z" }).Write(run.Folder);
+        (backups.Newest with { Id = "2026-12-23T00-00-00Z" }).Write(backups.Folder);
+        (written with { Id = "2026-12-24T00-00-00Z" }).Write(backups.Folder);
 
         Assert.Equal(LinesOf("2026-12-24T00-00-00Z"), LinesOf("2026-12-23T00-00-00Z"));
 
         // The last line is a checksum, which includes the name.
         IEnumerable<string> LinesOf(string id) =>
-            File.ReadAllLines(run.Folder.ManifestOf(id))[..^1].Select(line => line.Replace(id, "", StringComparison.Ordinal));
+            File.ReadAllLines(backups.Folder.ManifestOf(id))[..^1].Select(line => line.Replace(id, "", StringComparison.Ordinal));
     }
 
     private static string[] FilesIn(string folder) =>
@@ -53,7 +52,7 @@ public sealed class BackupFileTests : IDisposable
             .Order(StringComparer.Ordinal),
     ];
 
-    private string PartFile() => Directory.GetFiles(Path.Combine(run.Path, "parts"), "*", SearchOption.AllDirectories).Single();
+    private string PartFile() => Directory.GetFiles(Path.Combine(backups.Path, "parts"), "*", SearchOption.AllDirectories).Single();
 
     private BackupManifest Store()
     {
@@ -65,7 +64,7 @@ public sealed class BackupFileTests : IDisposable
             Incarnation = 17,
         };
         var parts = new List<BackupPart>();
-        using var writer = new PartWriter(run.Folder, keyspace, parts.Add);
+        using var writer = new PartWriter(backups.Folder, keyspace, parts.Add);
 
         // A key with a lease, an empty value, and a key that is no text.
         writer.Add(new("a"u8.ToArray(), "1"u8.ToArray(), 5, 4));
@@ -78,7 +77,7 @@ public sealed class BackupFileTests : IDisposable
         var manifest = new BackupManifest(
             "2026-12-22T14-02-03Z", "shop", at.AddMinutes(-2), at, at.AddMilliseconds(4), false,
             [new(keyspace, revisions, 3, leases, parts)]);
-        manifest.Write(run.Folder);
+        manifest.Write(backups.Folder);
         return manifest;
     }
 
@@ -86,12 +85,12 @@ public sealed class BackupFileTests : IDisposable
     public void What_was_written_is_read_and_the_settings_are_complete()
     {
         var written = Store();
-        var read = run.Newest;
+        var read = backups.Newest;
         Assert.Equal(written.Keyspaces[0].Settings with { Incarnation = 0 }, read.Keyspaces[0].Settings);
         Assert.Equal(written.Keyspaces[0].Revisions, read.Keyspaces[0].Revisions);
         Assert.Equal(written.Keyspaces[0].Leases, read.Keyspaces[0].Leases);
         Assert.Equal((written.From, written.To, written.Keys), (read.From, read.To, read.Keys));
-        Assert.Equal([5UL, 6UL, 7UL], run.Folder.Read(read.Keyspaces[0].Parts.Single()).Select(static entry => entry.Revision));
+        Assert.Equal([5UL, 6UL, 7UL], backups.Folder.Read(read.Keyspaces[0].Parts.Single()).Select(static entry => entry.Revision));
     }
 
     [Fact]
@@ -105,26 +104,26 @@ public sealed class BackupFileTests : IDisposable
             var damaged = whole.ToArray();
             damaged[at] ^= (byte)(1 << (at % 8));
             await File.WriteAllBytesAsync(file, damaged);
-            foreach (var verb in new[] { "verify", "restore" })
+            foreach (var read in new Func<Task>[] { () => backups.Repository.VerifyAsync(), () => backups.RestoreAsync() })
             {
-                var (exitCode, output, error) = await run.RunAsync(verb);
-                Assert.Equal((7, ""), (exitCode, output));
-                Assert.Contains($"\n{file} is damaged ", $"\n{error}", StringComparison.Ordinal);
-                Assert.Contains("It has 3 keys up to base64:/wA= of keyspace 'orders'\n", error, StringComparison.Ordinal);
+                var damage = Assert.Single((await FailsAsync(BackupError.Damaged, read())).Damage);
+                Assert.Empty(backups.Restored);
+                Assert.StartsWith($"{file} is damaged ", damage, StringComparison.Ordinal);
+                Assert.EndsWith("It has 3 keys up to base64:/wA= of keyspace 'orders'", damage, StringComparison.Ordinal);
                 if (at >= PartCutter.Format.Length)
                 {
-                    var place = System.Text.RegularExpressions.Regex.Match(error, "between byte ([0-9]+) and byte ([0-9]+)").Groups;
+                    var place = System.Text.RegularExpressions.Regex.Match(damage, "between byte ([0-9]+) and byte ([0-9]+)").Groups;
                     Assert.InRange(at, int.Parse(place[1].Value), int.Parse(place[2].Value) - 1);
                 }
             }
         }
 
         await File.WriteAllBytesAsync(file, whole[..^1]);
-        Assert.Contains(
-            $"{file} has {whole.Length - 1} bytes instead of {whole.Length}", (await run.RunAsync("verify")).Error,
-            StringComparison.Ordinal);
+        Assert.Contains($"{file} has {whole.Length - 1} bytes instead of {whole.Length}", await DamageAsync(), StringComparison.Ordinal);
         File.Delete(file);
-        Assert.Contains($"{file} cannot be read: ", (await run.RunAsync("verify")).Error, StringComparison.Ordinal);
+        Assert.Contains($"{file} cannot be read: ", await DamageAsync(), StringComparison.Ordinal);
+
+        async Task<string> DamageAsync() => Assert.Single((await FailsAsync(BackupError.Damaged, backups.Repository.VerifyAsync())).Damage);
     }
 
     [Fact]
@@ -137,47 +136,48 @@ public sealed class BackupFileTests : IDisposable
     private async Task DamageListAsync(int stepBytes)
     {
         Store();
-        var file = run.Folder.ManifestOf("2026-12-22T14-02-03Z");
+        var file = backups.Folder.ManifestOf("2026-12-22T14-02-03Z");
         var whole = await File.ReadAllBytesAsync(file);
         for (var at = 0; at < whole.Length; at += stepBytes)
         {
             var damaged = whole.ToArray();
             damaged[at] ^= (byte)(1 << (at % 7));
             await File.WriteAllBytesAsync(file, damaged);
-            var flipped = await run.RunAsync("verify");
-            Assert.True(flipped.ExitCode == 7 && flipped.Error.Contains(file, StringComparison.Ordinal), $"{at}: {flipped}");
+            var flipped = await FailsAsync(BackupError.Damaged, backups.Repository.VerifyAsync());
+            Assert.True(flipped.Message.Contains(file, StringComparison.Ordinal), $"{at}: {flipped.Message}");
 
             await File.WriteAllBytesAsync(file, whole[..at]);
-            var cut = await run.RunAsync("list");
-            Assert.True(cut.ExitCode == 7 && cut.Error.Contains(file, StringComparison.Ordinal), $"{at}: {cut}");
+            var cut = Assert.Throws<BackupException>(() => backups.Repository.GetInfo());
+            Assert.True(cut.Error == BackupError.Damaged && cut.Message.Contains(file, StringComparison.Ordinal), $"{at}: {cut}");
         }
 
         var later = Encoding.UTF8.GetString(whole).Replace("\"format\":3,\"id\"", "\"format\":4,\"id\"", StringComparison.Ordinal);
         await File.WriteAllTextAsync(file, later);
         Assert.Equal(
-            $"multidc: {file} has format 4, and this version of multidc reads formats 1 to 3\n", (await run.RunAsync("list")).Error);
+            $"{file} has format 4, and this version of multidc reads formats 1 to 3",
+            Assert.Throws<BackupException>(() => backups.Repository.GetInfo()).Message);
     }
 
     [Fact]
     public async Task A_foreign_folder_is_neither_read_nor_written()
     {
-        Directory.Delete(run.Path, recursive: true);
-        Assert.Equal((73, "", $"multidc: there is no folder {run.Path}\n"), await run.RunAsync("list"));
-        Directory.CreateDirectory(run.Path);
-        await File.WriteAllTextAsync(Path.Combine(run.Path, "letter.txt"), "Dear Ann");
+        Directory.Delete(backups.Path, recursive: true);
+        var absent = Assert.Throws<BackupException>(backups.Repository.ListIds);
+        Assert.Equal((BackupError.FolderUnusable, $"there is no folder {backups.Path}"), (absent.Error, absent.Message));
+        Directory.CreateDirectory(backups.Path);
+        await File.WriteAllTextAsync(Path.Combine(backups.Path, "letter.txt"), "Dear Ann");
         Assert.Equal(
-            (73, "", $"multidc: {run.Path} is not a folder of 'multidc backup create': it has no folder 'backups'\n"),
-            await run.RunAsync("verify"));
-        var (exitCode, _, error) = await run.RunAsync("create");
-        Assert.Equal(73, exitCode);
-        Assert.StartsWith($"multidc: {run.Path} has other files and no backups", error, StringComparison.Ordinal);
-        Assert.Equal(["letter.txt"], Directory.GetFileSystemEntries(run.Path).Select(Path.GetFileName));
+            $"{backups.Path} is not a folder of 'multidc backup create': it has no folder 'backups'",
+            (await FailsAsync(BackupError.FolderUnusable, backups.Repository.VerifyAsync())).Message);
+        var failure = await FailsAsync(BackupError.FolderUnusable, backups.CreateAsync());
+        Assert.StartsWith($"{backups.Path} has other files and no backups", failure.Message, StringComparison.Ordinal);
+        Assert.Equal(["letter.txt"], Directory.GetFileSystemEntries(backups.Path).Select(Path.GetFileName));
 
         // Another program may keep its files in folders of the same names.
-        Directory.CreateDirectory(Path.Combine(run.Path, "backups"));
-        Directory.CreateDirectory(Path.Combine(run.Path, "parts"));
-        Assert.Equal(73, (await run.RunAsync("create")).ExitCode);
-        Assert.Equal(["backups", "letter.txt", "parts"], Directory.GetFileSystemEntries(run.Path).Select(Path.GetFileName).Order());
+        Directory.CreateDirectory(Path.Combine(backups.Path, "backups"));
+        Directory.CreateDirectory(Path.Combine(backups.Path, "parts"));
+        await FailsAsync(BackupError.FolderUnusable, backups.CreateAsync());
+        Assert.Equal(["backups", "letter.txt", "parts"], Directory.GetFileSystemEntries(backups.Path).Select(Path.GetFileName).Order());
     }
 
     [Fact]
@@ -185,26 +185,26 @@ public sealed class BackupFileTests : IDisposable
     {
         var system = new BusySystem(TimeProvider.System);
         await system.CreateKeyspaceAsync("k", 1);
-        using var volume = new BackupRun(system);
+        using var volume = new TestBackups(system);
         Directory.CreateDirectory(Path.Combine(volume.Path, "lost+found"));
 
-        await volume.DoAsync("create");
+        await volume.CreateAsync();
         Assert.Single(volume.Folder.List());
     }
 
     [Fact]
     public async Task A_folder_of_a_later_version_is_not_written()
     {
-        var file = Path.Combine(run.Path, "format");
+        var file = Path.Combine(backups.Path, "format");
         await File.WriteAllTextAsync(file, "multidc-backup 2\n");
         Assert.Equal(
-            (73, "", $"multidc: {file} has 'multidc-backup 2', and this version of multidc writes 'multidc-backup 1'\n"),
-            await run.RunAsync("create"));
+            $"{file} has 'multidc-backup 2', and this version of multidc writes 'multidc-backup 1'",
+            (await FailsAsync(BackupError.FolderUnusable, backups.CreateAsync())).Message);
     }
 
     [Fact]
-    public void Only_the_owner_can_read_a_new_folder() => Assert.All(Directory.GetDirectories(run.Path).Append(run.Path), static folder =>
-        Assert.True(
+    public void Only_the_owner_can_read_a_new_folder() =>
+        Assert.All(Directory.GetDirectories(backups.Path).Append(backups.Path), static folder => Assert.True(
             OperatingSystem.IsWindows()
             || File.GetUnixFileMode(folder) == (UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute)));
 
@@ -215,19 +215,18 @@ public sealed class BackupFileTests : IDisposable
         string[] ids = [First, .. Enumerable.Range(2, 9).Select(static i => $"{First}-{i}"), "2026-12-22T14-02-04Z"];
         foreach (var id in ids)
         {
-            File.WriteAllText(run.Folder.ManifestOf(id), "");
+            File.WriteAllText(backups.Folder.ManifestOf(id), "");
         }
 
-        Assert.Equal(ids, run.Folder.List());
+        Assert.Equal(ids, backups.Folder.List());
     }
 
     [Fact]
     public async Task Two_processes_do_not_write_to_a_folder_at_once()
     {
-        using var other = run.Folder.Open();
-        var (exitCode, _, error) = await run.RunAsync("create");
-        Assert.Equal(73, exitCode);
-        Assert.Contains("or another backup is being written to it", error, StringComparison.Ordinal);
+        using var other = backups.Folder.Open();
+        var failure = await FailsAsync(BackupError.FolderUnusable, backups.CreateAsync());
+        Assert.Contains("or another backup is being written to it", failure.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -236,7 +235,7 @@ public sealed class BackupFileTests : IDisposable
     [InlineData(1)]
     public void The_last_changes_come_in_order_however_little_memory_there_is(long memory)
     {
-        var file = Path.Combine(run.Path, "changes");
+        var file = Path.Combine(backups.Path, "changes");
         var keyspace = new KeyspaceDescriptor("orders", 3, default);
         var random = new Random(5);
         var expected = new SortedDictionary<string, string?>(StringComparer.Ordinal);

@@ -1,19 +1,22 @@
 using MultiDc.Client;
 using MultiDc.Ring;
+using static MultiDc.Backup.Tests.Backups.TestBackups;
 
-namespace MultiDc.Host.Tests.Backups;
+namespace MultiDc.Backup.Tests.Backups;
 
 /// <summary>A client writes while a restore replaces an empty keyspace that has lower revisions than the backup.</summary>
 [Collection(Alone.Name)]
 [Trait("Tier", "cluster")]
 public sealed class RestoreRaceClusterTests
 {
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
+
     [Fact]
     public async Task Writes_and_deletes_just_before_and_after_the_replacement_are_kept_and_named()
     {
         await using var cluster = await MultiDcTestCluster.StartAsync(new() { ShardCount = 1 });
         var moments = new RacingClient.Moments();
-        using var run = new BackupRun(new RacingClient(cluster.ClientIn("dc2"), moments));
+        using var backups = new TestBackups(new RacingClient(cluster.ClientIn("dc2"), moments));
         await CreateAsync(new("older", 2, default));
         await CreateAsync(new("orders", 2, default));
         await CreateAsync(KeyspaceDescriptor.OfRegisters("older-flags"));
@@ -22,7 +25,7 @@ public sealed class RestoreRaceClusterTests
         string[] keys = ["deleted-after", "deleted-before", "plain", "written"];
         await Task.WhenAll(keys.Select(key => orders.PutAsync(key, "saved")));
         var saved = (await orders.GetEntryAsync("plain"))!.ModifyRevision;
-        await run.DoAsync("create", "--keyspace", "orders", "--timeout", "60");
+        await backups.CreateAsync(new() { Keyspaces = ["orders"], RequestTimeout = Timeout });
 
         // The restore checks for keys twice: before it verifies the backup, and just before the replacement.
         var checks = 0;
@@ -34,22 +37,21 @@ public sealed class RestoreRaceClusterTests
             }
         };
         moments.BeforeFirstWrite("older", () => older.DeleteAsync("deleted-after"));
-        var (exitCode, _, error) = await run.RunAsync("restore", "--as", "older", "--timeout", "60");
+        await FailsAsync(BackupError.Rejected, backups.RestoreAsync(new() { NewName = "older", RequestTimeout = Timeout }));
 
         var found = await cluster.Client.ScanAsync("older", "").ToArrayAsync();
         Assert.Equal(["plain=saved", "written=paid"], found.Select(static entry => $"{entry.KeyText()}={entry.ValueText()}"));
         Assert.True(found[0].ModifyRevision.Value > saved.Value, "violation: a revision went back");
-        Assert.All(keys.Except(["plain"]), key => Assert.Contains($"older: key '{key}' was ", error));
-        Assert.Equal(3, exitCode);
+        Assert.All(keys.Except(["plain"]), key => Assert.Contains($"older: key '{key}' was ", backups.Notices));
 
         // Registers cannot get new shards, so the restore must look at them once more before it drops them.
         var flags = cluster.Client.Keyspace("older-flags").WithTimeout(MultiDcTestCluster.Patience);
         await CreateAsync(KeyspaceDescriptor.OfRegisters("flags"));
         await cluster.Client.Keyspace("flags").WithTimeout(MultiDcTestCluster.Patience).PutAsync("flag", "saved");
-        using var ofFlags = new BackupRun(new RacingClient(cluster.ClientIn("dc2"), moments));
-        await ofFlags.DoAsync("create", "--keyspace", "flags", "--timeout", "60");
+        using var ofFlags = new TestBackups(new RacingClient(cluster.ClientIn("dc2"), moments));
+        await ofFlags.CreateAsync(new() { Keyspaces = ["flags"], RequestTimeout = Timeout });
         moments.AfterRead = keyspace => keyspace == "older-flags" ? flags.PutAsync("flag", "set") : Task.CompletedTask;
-        Assert.Equal(3, (await ofFlags.RunAsync("restore", "--as", "older-flags", "--timeout", "60")).ExitCode);
+        await FailsAsync(BackupError.Rejected, ofFlags.RestoreAsync(new() { NewName = "older-flags", RequestTimeout = Timeout }));
         Assert.Equal("set", await flags.GetStringAsync("flag"));
 
         async Task CreateAsync(KeyspaceDescriptor keyspace) => await Testing.Cluster.Poll.UntilAsync(

@@ -1,14 +1,14 @@
 using Amazon.Runtime;
 using Amazon.S3;
+using Azure;
 using Azure.Storage;
 using Azure.Storage.Blobs;
-using MultiDc.Backup;
 using MultiDc.Backup.Azure;
 using MultiDc.Backup.S3;
 using MultiDc.Backup.Stores;
 using MultiDc.Testing;
 
-namespace MultiDc.Host.Tests.Buckets;
+namespace MultiDc.Backup.Tests.Buckets;
 
 /// <summary>A place for backups, with credentials and a key: a "folder", SeaweedFS for "s3", or Azurite for "azure". On loopback.</summary>
 internal sealed class BucketServer(string kind) : IAsyncDisposable
@@ -84,7 +84,7 @@ internal sealed class BucketServer(string kind) : IAsyncDisposable
                 await probe.PutAsync("probe", new byte[10_000], default);
                 return;
             }
-            catch (Exception exception) when (exception is HttpRequestException or AmazonServiceException or Azure.RequestFailedException
+            catch (Exception exception) when (exception is HttpRequestException or AmazonServiceException or RequestFailedException
                 or BackupException)
             {
                 Assert.True(attempt < 240 && !process.HasExited, $"{exception.Message}\n{process.All}");

@@ -1,12 +1,13 @@
 using System.Collections.Concurrent;
 using System.Text;
 using Microsoft.Extensions.Time.Testing;
-using MultiDc.Backup.Tests.Backups;
+using MultiDc.Backup.Undelete;
 using MultiDc.Client;
 using MultiDc.Grains;
 using MultiDc.Ring;
+using static MultiDc.Backup.Tests.Backups.TestBackups;
 
-namespace MultiDc.Host.Tests.Backups;
+namespace MultiDc.Backup.Tests.Backups;
 
 /// <summary>A client writes or deletes a key of <c>orders</c> during a restore. <c>carts</c> is restored before that keyspace.</summary>
 public sealed class RestoreRaceTests : IDisposable
@@ -14,16 +15,17 @@ public sealed class RestoreRaceTests : IDisposable
     private const string Raced = "k25";
 
     private static readonly string[] Keys = [.. Enumerable.Range(10, 20).Select(static number => $"k{number}")];
+    private static readonly MissingKeysRequest MissingKeys = new("k"u8.ToArray(), DryRun: null);
 
     private readonly FakeTimeProvider time = new(new(2026, 12, 22, 14, 0, 0, TimeSpan.Zero));
     private readonly RacingClient.Moments moments = new();
     private readonly BusySystem system;
-    private readonly BackupRun run;
+    private readonly TestBackups backups;
 
     public RestoreRaceTests()
     {
         system = new(time);
-        run = new(new RacingClient(system, moments), time);
+        backups = new(new RacingClient(system, moments), time);
     }
 
     public enum Kind
@@ -50,25 +52,31 @@ public sealed class RestoreRaceTests : IDisposable
 
     private MultiDcKeyspace Orders => system.Keyspace("orders");
 
-    public void Dispose() => run.Dispose();
+    public void Dispose() => backups.Dispose();
 
     [Theory]
     [MemberData(nameof(Deletes))]
     public async Task A_delete_just_before_the_key_is_restored_wins_and_is_named(Kind kind, Target target, bool writesFirst)
     {
-        var options = await PrepareAsync(kind, target);
+        await PrepareAsync(kind, target);
         moments.BeforeFirstWrite("orders", async () =>
         {
             await (writesFirst ? Orders.PutAsync(Raced, "paid") : Task.CompletedTask);
             await Orders.DeleteAsync(Raced);
         });
 
-        var (exitCode, output, error) = await run.RunAsync("restore", options);
+        if (target == Target.MissingOnly)
+        {
+            Assert.Equal(19, (await backups.RestoreMissingAsync(MissingKeys)).Written);
+        }
+        else
+        {
+            await FailsAsync(BackupError.Rejected, backups.RestoreAsync());
+            Assert.Equal(19, backups.Restored[^1].Written);
+        }
 
         await RequireRestoredExceptAsync(null);
-        Assert.Contains($"key '{Raced}' was deleted during the restore, and stays deleted", error);
-        Assert.Equal(target == Target.MissingOnly ? 0 : 3, exitCode);
-        Assert.Contains(": 19 ", output);
+        Assert.Contains($"key '{Raced}' was deleted during the restore, and stays deleted", backups.Notices);
     }
 
     [Theory]
@@ -76,13 +84,12 @@ public sealed class RestoreRaceTests : IDisposable
     [InlineData(Kind.Registers)]
     public async Task A_delete_wins_while_an_earlier_keyspace_is_restored(Kind kind)
     {
-        var options = await PrepareAsync(kind, Target.Emptied);
+        await PrepareAsync(kind, Target.Emptied);
         moments.BeforeFirstWrite("carts", () => Orders.DeleteAsync(Raced));
-        var (exitCode, _, error) = await run.RunAsync("restore", options);
+        await FailsAsync(BackupError.Rejected, backups.RestoreAsync());
 
         await RequireRestoredExceptAsync(null);
-        Assert.Contains($"key '{Raced}' was deleted", error);
-        Assert.Equal(3, exitCode);
+        Assert.Contains($"key '{Raced}' was deleted", backups.Notices);
     }
 
     [Theory]
@@ -93,7 +100,7 @@ public sealed class RestoreRaceTests : IDisposable
     [InlineData(Kind.Registers, "orders")]
     public async Task Overwriting_discards_concurrent_writes_and_names_them(Kind kind, string whileRestoring)
     {
-        var options = await PrepareAsync(kind, Target.Overwritten);
+        await PrepareAsync(kind, Target.Overwritten);
         await Orders.PutAsync("k11/old", "wrong");
         await Orders.PutAsync("k11/renewed", "wrong");
         moments.BeforeFirstWrite(whileRestoring, async () =>
@@ -102,14 +109,13 @@ public sealed class RestoreRaceTests : IDisposable
             await Orders.PutAsync("k11/renewed", "paid");
         });
 
-        var (exitCode, output, error) = await run.RunAsync("restore", options);
+        await backups.RestoreAsync(new() { Overwrite = true });
 
         await RequireRestoredExceptAsync("saved");
         Assert.Equal((null, null), (await Orders.GetStringAsync("k11/old"), await Orders.GetStringAsync("k11/renewed")));
-        Assert.Contains($"key '{Raced}' was written during the restore, which overwrites that change", error);
-        Assert.Contains("has overwritten concurrent changes to 2 keys", error);
-        Assert.Contains(": 20 keys written, 2 deleted", output);
-        Assert.Equal(0, exitCode);
+        Assert.Contains($"key '{Raced}' was written during the restore, which overwrites that change", backups.Notices);
+        Assert.Contains("has overwritten concurrent changes to 2 keys", backups.Notices);
+        Assert.Equal(new("orders", "orders", Written: 20, Same: 0, Deleted: 2, Expired: 0), backups.Restored[^1]);
     }
 
     [Theory]
@@ -120,14 +126,13 @@ public sealed class RestoreRaceTests : IDisposable
     [InlineData(Kind.Registers, "orders")]
     public async Task Overwriting_undoes_a_concurrent_delete_and_names_it(Kind kind, string whileRestoring)
     {
-        var options = await PrepareAsync(kind, Target.Overwritten);
+        await PrepareAsync(kind, Target.Overwritten);
         moments.BeforeFirstWrite(whileRestoring, () => Orders.DeleteAsync(Raced));
 
-        var (exitCode, _, error) = await run.RunAsync("restore", options);
+        await backups.RestoreAsync(new() { Overwrite = true });
 
         await RequireRestoredExceptAsync("saved");
-        Assert.Contains($"key '{Raced}' was deleted during the restore, which brings it back", error);
-        Assert.Equal(0, exitCode);
+        Assert.Contains($"key '{Raced}' was deleted during the restore, which brings it back", backups.Notices);
     }
 
     [Theory]
@@ -135,7 +140,7 @@ public sealed class RestoreRaceTests : IDisposable
     [InlineData("orders")]
     public async Task A_live_key_that_expires_during_the_restore_is_not_mistaken_for_a_delete(string whileRestoring)
     {
-        var options = await PrepareAsync(Kind.Plain, Target.Overwritten);
+        await PrepareAsync(Kind.Plain, Target.Overwritten);
         await Orders.PutAsync(Raced, "wrong", new TimeToLive(TimeSpan.FromMinutes(1)));
         moments.BeforeFirstWrite(whileRestoring, async () =>
         {
@@ -143,11 +148,10 @@ public sealed class RestoreRaceTests : IDisposable
             Assert.Null(await Orders.GetStringAsync(Raced));
         });
 
-        var (exitCode, _, error) = await run.RunAsync("restore", options);
+        await backups.RestoreAsync(new() { Overwrite = true });
 
         await RequireRestoredExceptAsync("saved");
-        Assert.DoesNotContain("during the restore", error);
-        Assert.Equal(0, exitCode);
+        Assert.DoesNotContain("during the restore", backups.Notices);
     }
 
     [Theory]
@@ -155,7 +159,7 @@ public sealed class RestoreRaceTests : IDisposable
     [InlineData(Kind.Registers)]
     public async Task A_delete_after_the_key_is_restored_is_no_conflict(Kind kind)
     {
-        var options = await PrepareAsync(kind, Target.Dropped);
+        await PrepareAsync(kind, Target.Dropped);
         AroundRacedWrite(async send =>
         {
             var result = await send();
@@ -163,7 +167,7 @@ public sealed class RestoreRaceTests : IDisposable
             return result;
         });
 
-        await run.DoAsync("restore", options);
+        await backups.RestoreAsync();
         await RequireRestoredExceptAsync(null);
     }
 
@@ -172,13 +176,13 @@ public sealed class RestoreRaceTests : IDisposable
     [InlineData(Kind.Plain, true)]
     [InlineData(Kind.Registers, false)]
     [InlineData(Kind.Registers, true)]
-    public async Task If_the_delete_cannot_be_repeated_safely_the_key_is_named_and_the_command_fails(Kind kind, bool losesResponse)
+    public async Task If_the_delete_cannot_be_repeated_safely_the_key_is_named_and_counted_as_doubtful(Kind kind, bool losesResponse)
     {
-        var options = await PrepareAsync(kind, Target.MissingOnly);
+        await PrepareAsync(kind, Target.MissingOnly);
         AroundRacedWrite(async send =>
         {
             await Orders.DeleteAsync(Raced);
-            var result = await send();
+            var response = await send();
             if (losesResponse)
             {
                 // This is the response to the repeated request.
@@ -186,20 +190,20 @@ public sealed class RestoreRaceTests : IDisposable
             }
 
             await Orders.PutAsync(Raced, "based on saved");
-            return result;
+            return response;
         });
 
-        var (exitCode, _, error) = await run.RunAsync("restore", options);
+        var result = await backups.TryRestoreMissingAsync(MissingKeys);
 
         await RequireRestoredExceptAsync(losesResponse ? "saved" : "based on saved");
-        Assert.Contains($"key '{Raced}' was deleted during the restore, which may have brought it back", error);
-        Assert.Equal(3, exitCode);
+        Assert.Contains($"key '{Raced}' was deleted during the restore, which may have brought it back", backups.Notices);
+        Assert.Equal(1, result.Doubtful);
     }
 
     [Fact]
     public async Task Overwriting_names_every_key_that_is_written_between_the_retries_of_a_batch()
     {
-        var options = await PrepareAsync(Kind.Plain, Target.Overwritten);
+        await PrepareAsync(Kind.Plain, Target.Overwritten);
         var written = new ConcurrentDictionary<string, bool>();
         moments.OnWrite = async (keyspace, operation, send) =>
         {
@@ -212,11 +216,11 @@ public sealed class RestoreRaceTests : IDisposable
             return await send();
         };
 
-        var output = await run.DoAsync("restore", options);
+        await backups.RestoreAsync(new() { Overwrite = true });
 
         await RequireRestoredExceptAsync("saved");
         Assert.NotEmpty(written);
-        Assert.All(written.Keys, key => Assert.Contains($"key '{key}' was written during the restore", output));
+        Assert.All(written.Keys, key => Assert.Contains($"key '{key}' was written during the restore", backups.Notices));
     }
 
     [Fact]
@@ -229,12 +233,12 @@ public sealed class RestoreRaceTests : IDisposable
             return await send();
         });
 
-        Assert.DoesNotContain("during the restore", await run.DoAsync("restore", "--overwrite"));
+        await backups.RestoreAsync(new() { Overwrite = true });
+        Assert.DoesNotContain("during the restore", backups.Notices);
         await RequireRestoredExceptAsync("saved");
     }
 
-    // Returns the options of the restore.
-    private async Task<string[]> PrepareAsync(Kind kind, Target target)
+    private async Task PrepareAsync(Kind kind, Target target)
     {
         await system.CreateKeyspaceAsync("carts", 1);
         await system.CreateKeyspaceAsync("orders", 2);
@@ -244,7 +248,7 @@ public sealed class RestoreRaceTests : IDisposable
             await Orders.PutAsync(key, "saved", kind == Kind.Expiring ? new TimeToLive(TimeSpan.FromHours(1)) : null);
         }
 
-        await run.DoAsync("create");
+        await backups.CreateAsync();
         await system.DropKeyspaceAsync("carts");
         if (target == Target.Dropped || kind == Kind.Registers)
         {
@@ -262,13 +266,6 @@ public sealed class RestoreRaceTests : IDisposable
         {
             await (target == Target.Overwritten ? Orders.PutAsync(key, "wrong") : (Task)Orders.DeleteAsync(key));
         }
-
-        return target switch
-        {
-            Target.Overwritten => ["--overwrite"],
-            Target.MissingOnly => ["--missing-only", "--prefix", "k"],
-            _ => [],
-        };
     }
 
     private void AroundRacedWrite(Func<Func<Task<WriteResult>>, Task<WriteResult>> around)

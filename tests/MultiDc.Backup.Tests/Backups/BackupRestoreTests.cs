@@ -1,22 +1,22 @@
 using Microsoft.Extensions.Time.Testing;
-using MultiDc.Backup.Tests.Backups;
 using MultiDc.Ring;
+using static MultiDc.Backup.Tests.Backups.TestBackups;
 
-namespace MultiDc.Host.Tests.Backups;
+namespace MultiDc.Backup.Tests.Backups;
 
 public sealed class BackupRestoreTests : IDisposable
 {
     private readonly FakeTimeProvider time = new(new(2026, 12, 22, 14, 0, 0, TimeSpan.Zero));
     private readonly BusySystem system;
-    private readonly BackupRun run;
+    private readonly TestBackups backups;
 
     public BackupRestoreTests()
     {
         system = new(time);
-        run = new(system, time);
+        backups = new(system, time);
     }
 
-    public void Dispose() => run.Dispose();
+    public void Dispose() => backups.Dispose();
 
     [Fact]
     public async Task A_dropped_keyspace_comes_back_with_its_settings()
@@ -31,14 +31,14 @@ public sealed class BackupRestoreTests : IDisposable
         // Older than the limits.
         system.Put("orders", "large", new('x', 5000));
         var before = system.StateOf("orders");
-        await run.DoAsync("create");
+        await backups.CreateAsync();
         await system.DropKeyspaceAsync("orders");
 
-        Assert.Equal(
-            "Restoring backup 2026-12-22T14-00-00Z, with all writes before 2026-12-22 14:00:00.000 UTC\n"
-                + "keyspace orders is as in backup 2026-12-22T14-00-00Z: 1001 keys written\n",
-            await run.DoAsync("restore"));
+        var restored = await backups.RestoreAsync();
 
+        Assert.Equal(["Restoring backup 2026-12-22T14-00-00Z, with all writes before 2026-12-22 14:00:00.000 UTC"], restored.Notices);
+        Assert.Equal("2026-12-22T14-00-00Z", restored.Backup.Id);
+        Assert.Equal(new("orders", "orders", Written: 1001, Same: 0, Deleted: 0, Expired: 0), Assert.Single(restored.Keyspaces));
         Assert.Equal(orders, (await system.ListKeyspacesAsync())!.Single() with { Incarnation = 0 });
         Assert.Equal(before, system.StateOf("orders"));
     }
@@ -49,25 +49,24 @@ public sealed class BackupRestoreTests : IDisposable
         await system.CreateKeyspaceAsync("orders", 4);
         Fill("orders");
         var before = system.StateOf("orders");
-        await run.DoAsync("create");
+        await backups.CreateAsync();
         system.Put("orders", "k5", "wrong");
         system.Put("orders", "k6", null);
         system.Put("orders", "a", "new");
         system.Put("orders", "z", "new");
         var after = system.StateOf("orders");
 
-        var (exitCode, _, error) = await run.RunAsync("restore");
-        Assert.Equal(3, exitCode);
-        Assert.StartsWith("multidc: keyspace 'orders' has keys, so nothing was written to it. ", error, StringComparison.Ordinal);
+        var failure = await FailsAsync(BackupError.Rejected, backups.RestoreAsync());
+        Assert.StartsWith("keyspace 'orders' has keys, so nothing was written to it. ", failure.Message, StringComparison.Ordinal);
         Assert.Equal(after, system.StateOf("orders"));
 
-        Assert.EndsWith("1000 keys written\n", await run.DoAsync("restore", "--as", "copy"), StringComparison.Ordinal);
+        await backups.RestoreAsync(new() { NewName = "copy" });
+        Assert.Equal(new("orders", "copy", Written: 1000, Same: 0, Deleted: 0, Expired: 0), Assert.Single(backups.Restored));
         Assert.Equal(before, system.StateOf("copy"));
         Assert.Equal(after, system.StateOf("orders"));
 
-        Assert.EndsWith(
-            "2 keys written, 998 were the same already, 2 deleted\n", await run.DoAsync("restore", "--overwrite"),
-            StringComparison.Ordinal);
+        await backups.RestoreAsync(new() { Overwrite = true });
+        Assert.Equal(new("orders", "orders", Written: 2, Same: 998, Deleted: 2, Expired: 0), Assert.Single(backups.Restored));
         Assert.Equal(before, system.StateOf("orders"));
     }
 
@@ -76,19 +75,21 @@ public sealed class BackupRestoreTests : IDisposable
     {
         await system.CreateKeyspaceAsync(new KeyspaceDescriptor("orders", 1, default) { MaxValueBytes = 1000, FirstIndex = 1UL << 50 });
         Fill("orders");
-        await run.DoAsync("create");
-        Assert.DoesNotContain("policy", await run.DoAsync("restore", "--overwrite"), StringComparison.Ordinal);
+        await backups.CreateAsync();
+        await backups.RestoreAsync(new() { Overwrite = true });
+        Assert.DoesNotContain("policy", backups.Notices, StringComparison.Ordinal);
 
         await system.AlterKeyspaceAsync("orders", new() { MaxValueBytes = 2000 });
+        await backups.RestoreAsync(new() { Overwrite = true });
         Assert.Contains(
             "orders: it keeps its own policy. To set what the backup had, run 'multidc keyspace alter orders --max-value 1000'",
-            await run.DoAsync("restore", "--overwrite"), StringComparison.Ordinal);
+            backups.Notices, StringComparison.Ordinal);
         Assert.Equal(2000, (await system.ListKeyspacesAsync())!.Single().MaxValueBytes);
 
         await system.CreateKeyspaceAsync("unused", 2);
-        var told = await run.DoAsync("restore", "--as", "unused", "--allow-lower-revisions");
+        await backups.RestoreAsync(new() { NewName = "unused", AllowLowerRevisions = true });
         Assert.Equal(1000, (await system.ListKeyspacesAsync())!.Single(static one => one.Name == "unused").MaxValueBytes);
-        Assert.Contains("which are not those of the backup: it has 2 shards, not 1", told, StringComparison.Ordinal);
+        Assert.Contains("which are not those of the backup: it has 2 shards, not 1", backups.Notices, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -98,21 +99,21 @@ public sealed class BackupRestoreTests : IDisposable
         {
             MaxValueBytes = 1000, PreferredLeaders = [new("dc1"), new("dc2")], Survives = SurvivalGoal.Datacenter,
         });
-        await run.DoAsync("create");
+        await backups.CreateAsync();
         await system.CreateKeyspaceAsync(new KeyspaceDescriptor("small", 1, [new("dc2")]));
 
-        var told = await run.DoAsync("restore", "--as", "small");
-        Assert.Contains("small: the backup had --leaders dc1,dc2 --survives datacenter, which needs other replicas first", told);
-        Assert.Contains("small: it has the policy of the backup now: --leaders dc2 --max-value 1000", told);
+        await backups.RestoreAsync(new() { NewName = "small" });
+        Assert.Contains("small: the backup had --leaders dc1,dc2 --survives datacenter, which needs other replicas first", backups.Notices);
+        Assert.Contains("small: it has the policy of the backup now: --leaders dc2 --max-value 1000", backups.Notices);
     }
 
     [Fact]
     public async Task An_empty_backup_empties_the_keyspace()
     {
         await system.CreateKeyspaceAsync("orders", 4);
-        await run.DoAsync("create");
+        await backups.CreateAsync();
         Fill("orders");
-        await run.DoAsync("restore", "--overwrite");
+        await backups.RestoreAsync(new() { Overwrite = true });
         Assert.Empty(system.StateOf("orders"));
     }
 
@@ -124,13 +125,11 @@ public sealed class BackupRestoreTests : IDisposable
         system.Put("carts", "short", "2", system.Grant("carts", "short", TimeSpan.FromMinutes(5)));
         system.Put("carts", "over", "3", system.Grant("carts", "over", TimeSpan.Zero));
         system.Put("carts", "ever", "4");
-        await run.DoAsync("create");
+        await backups.CreateAsync();
         time.Advance(TimeSpan.FromMinutes(10));
 
-        Assert.EndsWith(
-            "2 keys written, 2 left out, because their time to live is over\n", await run.DoAsync("restore", "--as", "copy"),
-            StringComparison.Ordinal);
-
+        await backups.RestoreAsync(new() { NewName = "copy" });
+        Assert.Equal(new("carts", "copy", Written: 2, Same: 0, Deleted: 0, Expired: 2), Assert.Single(backups.Restored));
         Assert.Equal(["ever", "long"], system.StateOf("copy").Keys);
         Assert.Null(await system.RemainingOfAsync("copy", "ever"));
         Assert.InRange((await system.RemainingOfAsync("copy", "long"))!.Value.TotalMinutes, 10, 11);
@@ -147,11 +146,10 @@ public sealed class BackupRestoreTests : IDisposable
             _ = system.CreateKeyspaceAsync("carts", 1);
         };
 
-        var (exitCode, _, error) = await run.RunAsync("create");
+        var failure = await FailsAsync(BackupError.Unavailable, backups.CreateAsync());
 
-        Assert.Equal(5, exitCode);
-        Assert.StartsWith("multidc: keyspace 'carts' was dropped before ", error, StringComparison.Ordinal);
-        Assert.Empty(run.Folder.List());
+        Assert.StartsWith("keyspace 'carts' was dropped before ", failure.Message, StringComparison.Ordinal);
+        Assert.Empty(backups.Folder.List());
     }
 
     [Fact]
@@ -159,11 +157,12 @@ public sealed class BackupRestoreTests : IDisposable
     {
         await system.CreateKeyspaceAsync(new KeyspaceDescriptor("orders", 4, default) { Survives = SurvivalGoal.Datacenter });
         Fill("orders");
-        await run.DoAsync("create");
+        await backups.CreateAsync();
         await system.DropKeyspaceAsync("orders");
         system.Datacenters = [new("west")];
 
-        Assert.Contains("\norders: this system has no dc1, dc2, dc3. ", await run.DoAsync("restore"), StringComparison.Ordinal);
+        await backups.RestoreAsync();
+        Assert.Contains("\norders: this system has no dc1, dc2, dc3. ", backups.Notices, StringComparison.Ordinal);
         Assert.Equal("west", string.Join(' ', (await system.ListKeyspacesAsync())!.Single().Datacenters));
         Assert.Equal(1000, system.StateOf("orders").Count);
     }
@@ -173,13 +172,12 @@ public sealed class BackupRestoreTests : IDisposable
     {
         await system.CreateKeyspaceAsync("orders", 4);
         Fill("orders");
-        await run.DoAsync("create");
+        await backups.CreateAsync();
         system.AfterCreation = name => system.Put(name, "k5", "theirs");
 
-        var (exitCode, _, error) = await run.RunAsync("restore", "--as", "copy");
+        var failure = await FailsAsync(BackupError.Rejected, backups.RestoreAsync(new() { NewName = "copy" }));
 
-        Assert.Equal(3, exitCode);
-        Assert.Contains("multidc: keyspace 'copy' has keys, so nothing was written to it. ", error, StringComparison.Ordinal);
+        Assert.StartsWith("keyspace 'copy' has keys, so nothing was written to it. ", failure.Message, StringComparison.Ordinal);
         Assert.Equal("theirs", Assert.Single(system.StateOf("copy")).Value);
     }
 
@@ -188,7 +186,7 @@ public sealed class BackupRestoreTests : IDisposable
     {
         await system.CreateKeyspaceAsync("orders", 4);
         Fill("orders");
-        await run.DoAsync("create");
+        await backups.CreateAsync();
         var (read, failures) = (0, 2);
         system.BeforeKey = _ =>
         {
@@ -197,16 +195,15 @@ public sealed class BackupRestoreTests : IDisposable
                 Enumerable.Repeat(RejectionReason.Unavailable, failures).ToList().ForEach(system.Failures.Enqueue);
             }
         };
-        Assert.EndsWith(
-            ": 0 keys written, 1000 were the same already\n", await run.DoAsync("restore", "--overwrite"), StringComparison.Ordinal);
+        await backups.RestoreAsync(new() { Overwrite = true });
+        Assert.Equal(new("orders", "orders", Written: 0, Same: 1000, Deleted: 0, Expired: 0), Assert.Single(backups.Restored));
 
         (read, failures) = (0, 10);
-        var (exitCode, _, error) = await run.RunAsync("restore", "--overwrite");
-        Assert.Equal(5, exitCode);
+        var failure = await FailsAsync(BackupError.Unavailable, backups.RestoreAsync(new() { Overwrite = true }));
         Assert.EndsWith(
             "keyspace 'orders' is not restored: keyspace 'orders': unavailable: no leader (unavailable). What was written stays. "
-                + "To continue, rerun the command with --overwrite --backup 2026-12-22T14-00-00Z\n",
-            error, StringComparison.Ordinal);
+                + "To continue, retry the call with Overwrite and BackupId 2026-12-22T14-00-00Z",
+            failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -218,7 +215,7 @@ public sealed class BackupRestoreTests : IDisposable
             Fill(name);
         }
 
-        await run.DoAsync("create");
+        await backups.CreateAsync();
         var read = 0;
         system.BeforeKey = _ =>
         {
@@ -227,12 +224,10 @@ public sealed class BackupRestoreTests : IDisposable
                 Enumerable.Repeat(RejectionReason.Unavailable, 10).ToList().ForEach(system.Failures.Enqueue);
             }
         };
-        var (exitCode, _, error) = await run.RunAsync("restore", "--overwrite");
-        Assert.Equal(5, exitCode);
+        var failure = await FailsAsync(BackupError.Unavailable, backups.RestoreAsync(new() { Overwrite = true }));
         Assert.EndsWith(
-            "rerun the command with --overwrite --backup 2026-12-22T14-00-00Z, and only these keyspaces: "
-                + "--keyspace orders --keyspace shop\n",
-            error, StringComparison.Ordinal);
+            "retry the call with Overwrite and BackupId 2026-12-22T14-00-00Z, and only these keyspaces: orders, shop",
+            failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -241,12 +236,12 @@ public sealed class BackupRestoreTests : IDisposable
         await system.CreateKeyspaceAsync(new KeyspaceDescriptor("orders", 1, default) { MaxShardBytes = 5000 });
         system.Put("orders", "k1", "1");
         var before = system.StateOf("orders");
-        await run.DoAsync("create");
+        await backups.CreateAsync();
         system.Put("orders", "k1", null);
         Fill("orders");
         system.Put("orders", "k1", null);
 
-        await run.DoAsync("restore", "--overwrite");
+        await backups.RestoreAsync(new() { Overwrite = true });
 
         Assert.Equal(before, system.StateOf("orders"));
     }
@@ -256,17 +251,18 @@ public sealed class BackupRestoreTests : IDisposable
     {
         await system.CreateKeyspaceAsync("orders", 4);
         await system.CreateKeyspaceAsync("shop", 4);
-        Assert.Equal((3, "", "multidc: there is no keyspace 'none'\n"), await run.RunAsync("create", "--keyspace", "none"));
-        await run.DoAsync("create");
+        var absent = await FailsAsync(BackupError.Rejected, backups.CreateAsync(new() { Keyspaces = ["none"] }));
+        Assert.Equal("there is no keyspace 'none'", absent.Message);
+        await backups.CreateAsync();
         Assert.Equal(
-            (2, "", "multidc: backup 2026-12-22T14-00-00Z has no keyspace 'none', but 'orders', 'shop'\n"),
-            await run.RunAsync("restore", "--keyspace", "none"));
+            "backup 2026-12-22T14-00-00Z has no keyspace 'none', but 'orders', 'shop'", await RefusalAsync(new() { Keyspaces = ["none"] }));
         Assert.Equal(
-            (2, "", "multidc: --as requires exactly one keyspace, not 2: choose it with --keyspace\n"),
-            await run.RunAsync("restore", "--as", "copy"));
+            "NewName requires exactly one keyspace, not 2: choose it with Keyspaces", await RefusalAsync(new() { NewName = "copy" }));
         Assert.Equal(
-            (2, "", $"multidc: {run.Path} has no backup 'none'. 'multidc backup list' prints those that it has\n"),
-            await run.RunAsync("restore", "--backup", "none"));
+            $"{backups.Path} has no backup 'none'. ListIds returns those that it has", await RefusalAsync(new() { BackupId = "none" }));
+
+        async Task<string> RefusalAsync(RestoreOptions options) =>
+            (await FailsAsync(BackupError.InvalidArgument, backups.RestoreAsync(options))).Message;
     }
 
     private void Fill(string keyspace)

@@ -2,7 +2,7 @@ using System.Reflection;
 using MultiDc.Client;
 using MultiDc.Grains;
 
-namespace MultiDc.Host.Tests.Loading;
+namespace MultiDc.Testing.Tools;
 
 /// <summary>Wraps a client. The test gets each batch, and decides whether and when it is sent.</summary>
 public class InterceptedClient : DispatchProxy

@@ -1,13 +1,12 @@
 using System.Text;
 using Microsoft.Extensions.Time.Testing;
-using MultiDc.Backup.Tests.Backups;
 using MultiDc.Backup.Undelete;
 using MultiDc.Client;
-using MultiDc.Host.Tests.Loading;
+using static MultiDc.Backup.Tests.Backups.TestBackups;
 
-namespace MultiDc.Host.Tests.Backups;
+namespace MultiDc.Backup.Tests.Backups;
 
-/// <summary><c>multidc backup restore --missing-only</c></summary>
+/// <summary>Restores of only the keys that a live keyspace lacks.</summary>
 public sealed class MissingKeysTests : IAsyncLifetime, IDisposable
 {
     private const string State = "shop/state/{cart/ada}/cart";
@@ -17,13 +16,13 @@ public sealed class MissingKeysTests : IAsyncLifetime, IDisposable
     private readonly FakeTimeProvider time = new(new(2026, 12, 22, 14, 0, 0, TimeSpan.Zero));
     private readonly BusySystem system;
     private readonly InterceptedClient client;
-    private readonly BackupRun run;
+    private readonly TestBackups backups;
 
     public MissingKeysTests()
     {
         system = new(time);
         client = InterceptedClient.Around(system);
-        run = new(client.Proxy, time);
+        backups = new(client.Proxy, time);
     }
 
     private SortedDictionary<string, string> Live => system.StateOf("live");
@@ -32,24 +31,26 @@ public sealed class MissingKeysTests : IAsyncLifetime, IDisposable
 
     public Task DisposeAsync() => Task.CompletedTask;
 
-    public void Dispose() => run.Dispose();
+    public void Dispose() => backups.Dispose();
 
     [Fact]
     public async Task Only_missing_keys_with_the_prefix_come_back_and_a_dry_run_lists_them()
     {
         Put("open", "order", "order/1", "order/2", "order0");
-        await run.DoAsync("create");
+        await backups.CreateAsync();
         Put(null, "order", "order/1", "order0");
         Put("paid", "order/2", "order/3");
 
-        Assert.Equal(
-            "order/1\nkeyspace live: 1 missing key would be restored from backup 2026-12-22T14-00-00Z, 1 existing key left unchanged\n",
-            await RestoreAsync("order/", "--dry-run"));
+        var listed = new List<string>();
+        var dry = await backups.RestoreMissingAsync(new("order/"u8.ToArray(), key => listed.Add(Encoding.UTF8.GetString(key.Span))));
+        Assert.Equal(["order/1"], listed);
+        Assert.Equal(("live", 1, 1, 0, 0, 0), (dry.Name, dry.Written, dry.Existing, dry.Expired, dry.DeletedMeanwhile, dry.Skipped));
+        Assert.Empty(backups.Notices);
         Assert.Equal(["order/2", "order/3"], Live.Keys);
 
-        Assert.Contains(": 1 missing key restored", await RestoreAsync("order/"));
+        Assert.Equal(1, (await RestoreAsync("order/")).Written);
         Assert.Equal(["order/1=open", "order/2=paid", "order/3=paid"], Live.Select(static one => $"{one.Key}={one.Value}"));
-        Assert.Contains(": 0 missing keys restored", await RestoreAsync("order/"));
+        Assert.Equal(0, (await RestoreAsync("order/")).Written);
     }
 
     [Theory]
@@ -72,19 +73,20 @@ public sealed class MissingKeysTests : IAsyncLifetime, IDisposable
         byte[] binary = [0xFF, 0, 0xC0];
         await client.Proxy.WriteAsync("live", Do.PutBytes("long", binary, TimeSpan.FromMinutes(20)));
         await client.Proxy.WriteAsync("live", Do.PutBytes("short", binary, TimeSpan.FromMinutes(5)));
-        await run.DoAsync("create");
+        await backups.CreateAsync();
         Put(null, "long", "short");
         time.Advance(TimeSpan.FromMinutes(10));
 
-        Assert.Matches(": 1 missing key restored .*, 1 expired", await RestoreAsync(""));
+        var result = await RestoreAsync("");
+        Assert.Equal((1, 1), (result.Written, result.Expired));
         Assert.Equal(binary, (await client.Proxy.ScanAsync("live", "").SingleAsync()).Value.ToArray());
         Assert.InRange((await system.RemainingOfAsync("live", "long"))!.Value.TotalMinutes, 10, 11);
     }
 
     [Theory]
-    [InlineData(0, "--missing-only")]
-    [InlineData(3, "--allow-lower-revisions")]
-    public async Task A_concurrent_write_wins_at_any_position_in_a_batch(int expectedExitCode, string option)
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_concurrent_write_wins_at_any_position_in_a_batch(bool isMissingOnly)
     {
         Put("open", [.. Enumerable.Range(0, 500).Select(static i => $"order/{i}")]);
         await BackUpAndDeleteAsync();
@@ -103,12 +105,19 @@ public sealed class MissingKeysTests : IAsyncLifetime, IDisposable
             return send();
         };
 
-        var (exitCode, output, error) = await run.RunAsync("restore", option);
+        if (isMissingOnly)
+        {
+            Assert.Equal(490, (await backups.RestoreMissingAsync()).Written);
+        }
+        else
+        {
+            await FailsAsync(BackupError.Rejected, backups.RestoreAsync(new() { AllowLowerRevisions = true }));
+            Assert.Equal(490, Assert.Single(backups.Restored).Written);
+        }
 
-        Assert.Equal((expectedExitCode, 500), (exitCode, Live.Count));
+        Assert.Equal(500, Live.Count);
         Assert.Equal(paid.ToArray(), Live.Where(static one => one.Value == "paid").Select(static one => one.Key));
-        Assert.Contains(": 490 ", output);
-        Assert.All(paid, key => Assert.Contains($"'{key}'", error));
+        Assert.All(paid, key => Assert.Contains($"'{key}'", backups.Notices));
     }
 
     [Fact]
@@ -126,10 +135,10 @@ public sealed class MissingKeysTests : IAsyncLifetime, IDisposable
         string[] keys = [.. Live.Keys, "kv/leader"];
         byte[] held = [0xC0, 0x4B, 0x56, 1, .. new byte[31], 8];
         await client.Proxy.WriteAsync("live", Do.PutBytes("kv/leader", held));
-        await run.DoAsync("create");
+        await backups.CreateAsync();
         Put(null, keys);
 
-        Assert.Contains("14 skipped", await RestoreAsync(""));
+        Assert.Equal(14, (await RestoreAsync("")).Skipped);
         Assert.Equal(data, Live);
     }
 
@@ -139,10 +148,11 @@ public sealed class MissingKeysTests : IAsyncLifetime, IDisposable
         Put("data", "shop/streams/events/7");
         var data = Live;
         Put("1:{}", "shop/streams/outbox/events/0a/{cart/ada}/1", "shop/streams/events/{a}/1", "shop/streams/due/events/0/{a}");
-        await run.DoAsync("create");
+        await backups.CreateAsync();
         Put(null, [.. Live.Keys]);
 
-        Assert.Contains("skipping 3 keys of streams", await RestoreAsync("shop/"));
+        await RestoreAsync("shop/");
+        Assert.Contains("skipping 3 keys of streams", backups.Notices);
         Assert.Equal(data, Live);
     }
 
@@ -180,9 +190,9 @@ public sealed class MissingKeysTests : IAsyncLifetime, IDisposable
     {
         await BackUpLargeStateAsync("00");
         Put(null, [.. Live.Keys]);
-        var (exitCode, _, error) = await run.RunAsync("restore", "--missing-only");
-        Assert.Equal((3, false), (exitCode, Live.ContainsKey(State)));
-        Assert.Contains($"'{State}' is not restored", error);
+        var result = await backups.TryRestoreMissingAsync();
+        Assert.Equal((1, false), (result.Incomplete, Live.ContainsKey(State)));
+        Assert.Contains($"'{State}' is not restored", backups.Notices);
     }
 
     [Fact]
@@ -199,39 +209,35 @@ public sealed class MissingKeysTests : IAsyncLifetime, IDisposable
     }
 
     [Theory]
-    [InlineData("--prefix order/", 2, "require --missing-only")]
-    [InlineData("--dry-run --overwrite", 2, "require --missing-only")]
-    [InlineData("--missing-only --overwrite", 2, "cannot be combined with --overwrite")]
-    [InlineData("--missing-only --only-rights", 2, "cannot be combined with --only-rights")]
-    [InlineData("--missing-only --prefix order/", 2, "live, other. Choose one with --keyspace")]
-    [InlineData("--missing-only --prefix orders/", 3, "has no keys with the prefix 'orders/'")]
-    [InlineData("--missing-only -k live --as none", 3, "there is no keyspace 'none'")]
-    public async Task An_unclear_request_writes_nothing(string options, int expectedExitCode, string message)
+    [InlineData("order/", null, BackupError.InvalidArgument, "live, other. Choose one with Keyspaces")]
+    [InlineData("orders/", null, BackupError.Rejected, "has no keys with the prefix 'orders/'")]
+    [InlineData("", "none", BackupError.Rejected, "there is no keyspace 'none'")]
+    public async Task An_unclear_request_writes_nothing(string prefix, string? newName, BackupError expected, string message)
     {
         await system.CreateKeyspaceAsync("other", 1);
         system.Put("other", "order/1", "open");
         Put("open", "order/1");
         await BackUpAndDeleteAsync();
-        var (exitCode, _, error) = await run.RunAsync("restore", options.Split(' '));
-        Assert.Contains(message, error);
-        Assert.Equal((expectedExitCode, 0), (exitCode, Live.Count));
+        var options = newName is null ? null : new RestoreOptions { Keyspaces = ["live"], NewName = newName };
+        Assert.Contains(message, (await FailsAsync(expected, RestoreAsync(prefix, options))).Message);
+        Assert.Empty(Live);
     }
 
     private void Put(string? value, params string[] keys) => Array.ForEach(keys, key => system.Put("live", key, value));
 
-    private Task<string> RestoreAsync(string prefix, params string[] more) =>
-        run.DoAsync("restore", ["--missing-only", "--prefix", prefix, .. more]);
+    private Task<MissingKeysResult> RestoreAsync(string prefix, RestoreOptions? options = null) =>
+        backups.RestoreMissingAsync(new(Encoding.UTF8.GetBytes(prefix), DryRun: null), options);
 
-    private Task<string> BackUpLargeStateAsync(params string[] parts)
+    private Task<CreatedBackup> BackUpLargeStateAsync(params string[] parts)
     {
         Put(Head, State);
         Put("part", [.. parts.Select(static number => Parts + number)]);
-        return run.DoAsync("create");
+        return backups.CreateAsync();
     }
 
     private async Task BackUpAndDeleteAsync()
     {
-        await run.DoAsync("create");
+        await backups.CreateAsync();
         Put(null, [.. Live.Keys]);
     }
 }

@@ -1,10 +1,9 @@
 using System.Globalization;
 using Microsoft.Extensions.Time.Testing;
-using MultiDc.Backup;
-using MultiDc.Backup.Tests.Backups;
 using MultiDc.Ring;
+using static MultiDc.Backup.Tests.Backups.TestBackups;
 
-namespace MultiDc.Host.Tests.Backups;
+namespace MultiDc.Backup.Tests.Backups;
 
 /// <summary>Backups of keyspaces that are written meanwhile, compared key by key with what each shard had at its revision.</summary>
 public sealed class BackupCreationTests : IDisposable
@@ -13,11 +12,11 @@ public sealed class BackupCreationTests : IDisposable
     private static readonly string Padding = new('x', 30_000);
 
     private readonly BusySystem system = new(TimeProvider.System);
-    private readonly BackupRun run;
+    private readonly TestBackups backups;
 
-    public BackupCreationTests() => run = new(system);
+    public BackupCreationTests() => backups = new(system);
 
-    public void Dispose() => run.Dispose();
+    public void Dispose() => backups.Dispose();
 
     [Theory]
     [InlineData(1)]
@@ -32,12 +31,12 @@ public sealed class BackupCreationTests : IDisposable
         system.BeforeKey = _ => WriteSome(random, 5);
         system.BeforeRevision = () => system.Put("shop", KeyOf(random.Next(300)), "late");
 
-        await run.DoAsync("create");
+        await backups.CreateAsync();
 
-        AssertIsAtItsRevisions(run.Newest);
-        Assert.Equal(["orders", "shop"], run.Newest.Keyspaces.Select(static keyspace => keyspace.Settings.Name).Order());
-        Assert.False(run.Newest.IsExact);
-        Assert.False(Directory.Exists(run.Folder.Unfinished));
+        AssertIsAtItsRevisions(backups.Newest);
+        Assert.Equal(["orders", "shop"], backups.Newest.Keyspaces.Select(static keyspace => keyspace.Settings.Name).Order());
+        Assert.False(backups.Newest.IsExact);
+        Assert.False(Directory.Exists(backups.Folder.Unfinished));
     }
 
     [Theory]
@@ -60,7 +59,7 @@ public sealed class BackupCreationTests : IDisposable
 
             if (HasListedPart())
             {
-                killed = run.CopyFolder();
+                killed = backups.CopyFolder();
             }
             else
             {
@@ -68,11 +67,11 @@ public sealed class BackupCreationTests : IDisposable
                 Thread.Sleep(TimeSpan.FromMilliseconds(50 * (read - 150)));
             }
         };
-        await run.DoAsync("create");
+        await backups.CreateAsync();
         Assert.NotNull(killed);
-        run.Replace(killed);
-        Assert.Empty(run.Folder.List());
-        Assert.Equal(73, (await run.RunAsync("verify")).ExitCode);
+        backups.Replace(killed);
+        Assert.Empty(backups.Folder.List());
+        await FailsAsync(BackupError.FolderUnusable, backups.Repository.VerifyAsync());
 
         WriteSome(random, 100, "shop");
         if (isForgotten)
@@ -82,47 +81,47 @@ public sealed class BackupCreationTests : IDisposable
 
         var readAgain = new List<string>();
         system.BeforeKey = readAgain.Add;
-        var told = await run.DoAsync("create");
+        await backups.CreateAsync();
 
-        Assert.Contains("Resuming the backup that began at ", told, StringComparison.Ordinal);
-        Assert.Equal(isForgotten, told.Contains("shop: silos no longer know what has changed", StringComparison.Ordinal));
+        Assert.Contains("Resuming the backup that began at ", backups.Notices, StringComparison.Ordinal);
+        Assert.Equal(isForgotten, backups.Notices.Contains("shop: silos no longer know what has changed", StringComparison.Ordinal));
         Assert.Equal(isForgotten, readAgain.Contains("key/000"));
-        AssertIsAtItsRevisions(run.Newest);
-        Assert.Equal(system.StateOf("shop"), StateOf(run.Newest.Keyspaces.Single()));
-        await run.DoAsync("verify");
+        AssertIsAtItsRevisions(backups.Newest);
+        Assert.Equal(system.StateOf("shop"), StateOf(backups.Newest.Keyspaces.Single()));
+        await backups.Repository.VerifyAsync();
     }
 
     [Fact]
     public async Task A_second_backup_stores_only_what_has_changed()
     {
         await CreateAsync("shop", 4);
-        await run.DoAsync("create");
-        var first = run.Newest;
+        await backups.CreateAsync();
+        var first = backups.Newest;
         system.Put("shop", "key/100", "changed");
         system.Put("shop", "key/101", null);
 
-        await run.DoAsync("create");
+        await backups.CreateAsync();
 
         AssertIsAtItsRevisions(first);
-        AssertIsAtItsRevisions(run.Newest);
-        var (before, after) = (first.Keyspaces[0].Parts, run.Newest.Keyspaces[0].Parts);
+        AssertIsAtItsRevisions(backups.Newest);
+        var (before, after) = (first.Keyspaces[0].Parts, backups.Newest.Keyspaces[0].Parts);
         Assert.InRange(after.ExceptBy(before.Select(static part => part.Sha256), static part => part.Sha256).Count(), 1, 3);
         Assert.True(after.Count > 4, $"{after.Count} parts");
 
         // What only the first backup needs is deleted with the next one, when its list is gone.
-        File.Delete(run.Folder.ManifestOf(first.Id));
-        await run.DoAsync("create");
+        File.Delete(backups.Folder.ManifestOf(first.Id));
+        await backups.CreateAsync();
         Assert.Equal(
             after.Select(static part => part.Sha256).Order(),
-            Directory.GetFiles(Path.Combine(run.Path, "parts"), "*", SearchOption.AllDirectories).Select(Path.GetFileName).Order());
+            Directory.GetFiles(Path.Combine(backups.Path, "parts"), "*", SearchOption.AllDirectories).Select(Path.GetFileName).Order());
     }
 
     [Fact]
     public async Task A_quiet_system_is_backed_up_at_one_moment()
     {
         await CreateAsync("shop", 4);
-        Assert.Contains("All shards are as they were at ", await run.DoAsync("create"), StringComparison.Ordinal);
-        Assert.True(run.Newest.IsExact);
+        Assert.True((await backups.CreateAsync()).Backup.IsExact);
+        Assert.True(backups.Newest.IsExact);
     }
 
     [Fact]
@@ -138,12 +137,12 @@ public sealed class BackupCreationTests : IDisposable
                 system.Failures.Enqueue(RejectionReason.NotLeader);
             }
         };
-        await run.DoAsync("create");
-        AssertIsAtItsRevisions(run.Newest);
+        await backups.CreateAsync();
+        AssertIsAtItsRevisions(backups.Newest);
     }
 
     [Fact]
-    public async Task Without_a_majority_it_ends_with_5_and_can_go_on()
+    public async Task Without_a_majority_it_is_unavailable_and_can_go_on()
     {
         await CreateAsync("shop", 1);
         for (var i = 0; i < 10; i++)
@@ -151,13 +150,12 @@ public sealed class BackupCreationTests : IDisposable
             system.Failures.Enqueue(RejectionReason.Unavailable);
         }
 
-        var (exitCode, _, error) = await run.RunAsync("create");
-        Assert.Equal(5, exitCode);
-        Assert.Equal("multidc: keyspace 'shop': unavailable: no leader (unavailable). The same command resumes from here\n", error);
+        var failure = await FailsAsync(BackupError.Unavailable, backups.CreateAsync());
+        Assert.Equal("keyspace 'shop': unavailable: no leader (unavailable). The same call resumes from here", failure.Message);
 
         system.Failures.Clear();
-        await run.DoAsync("create");
-        AssertIsAtItsRevisions(run.Newest);
+        await backups.CreateAsync();
+        AssertIsAtItsRevisions(backups.Newest);
     }
 
     [Fact]
@@ -173,11 +171,10 @@ public sealed class BackupCreationTests : IDisposable
                 system.CreateKeyspaceAsync(new KeyspaceDescriptor("late", 1, default)).Wait();
             }
         };
-        var (exitCode, _, error) = await run.RunAsync("create");
-        Assert.Equal(0, exitCode);
-        Assert.Contains("late: it was created meanwhile, so the backup does not include it", error, StringComparison.Ordinal);
-        var (_, _, ofOne) = await run.RunAsync("create", "--keyspace", "shop");
-        Assert.DoesNotContain("late", ofOne, StringComparison.Ordinal);
+        await backups.CreateAsync();
+        Assert.Contains("late: it was created meanwhile, so the backup does not include it", backups.Notices, StringComparison.Ordinal);
+        await backups.CreateAsync(new() { Keyspaces = ["shop"] });
+        Assert.DoesNotContain("late", backups.Notices, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -185,10 +182,9 @@ public sealed class BackupCreationTests : IDisposable
     {
         await CreateAsync("shop", 1);
         system.ForgetsAtOnce = true;
-        var (exitCode, _, error) = await run.RunAsync("create");
-        Assert.Equal(5, exitCode);
+        var failure = await FailsAsync(BackupError.Unavailable, backups.CreateAsync());
         Assert.Contains(
-            "multidc: keyspace 'shop': silos forget changes sooner than they can be copied. Raise WatchHistoryBytesPerReplica and ", error,
+            "keyspace 'shop': silos forget changes sooner than they can be copied. Raise WatchHistoryBytesPerReplica and ", failure.Message,
             StringComparison.Ordinal);
     }
 
@@ -214,15 +210,16 @@ public sealed class BackupCreationTests : IDisposable
             }
         };
 
-        var told = await run.DoAsync("create");
+        await backups.CreateAsync();
 
-        Assert.Contains("shop: it was dropped ", told, StringComparison.Ordinal);
-        AssertIsAtItsRevisions(run.Newest);
-        Assert.Equal(250, run.Newest.Keyspaces.Single(static keyspace => keyspace.Settings.Name == "orders").Keys);
+        Assert.Contains("shop: it was dropped ", backups.Notices, StringComparison.Ordinal);
+        AssertIsAtItsRevisions(backups.Newest);
+        Assert.Equal(250, backups.Newest.Keyspaces.Single(static keyspace => keyspace.Settings.Name == "orders").Keys);
         string[] expected = isCreatedAgain ? ["new"] : [];
         Assert.Equal(
             expected,
-            run.Newest.Keyspaces.Where(static keyspace => keyspace.Settings.Name == "shop").SelectMany(keyspace => StateOf(keyspace).Keys));
+            backups.Newest.Keyspaces.Where(static keyspace => keyspace.Settings.Name == "shop")
+                .SelectMany(keyspace => StateOf(keyspace).Keys));
     }
 
     [Fact]
@@ -242,8 +239,8 @@ public sealed class BackupCreationTests : IDisposable
             system.ForgetChanges();
         }
 
-        await run.DoAsync("create");
-        AssertIsAtItsRevisions(run.Newest);
+        await backups.CreateAsync();
+        AssertIsAtItsRevisions(backups.Newest);
     }
 
     [Fact]
@@ -256,10 +253,10 @@ public sealed class BackupCreationTests : IDisposable
         content[content.Length / 2] ^= 1;
         await File.WriteAllBytesAsync(file, content);
 
+        await backups.CreateAsync();
         Assert.Contains(
-            "shop: its keys are read again, because what was read before is damaged: ", await run.DoAsync("create"),
-            StringComparison.Ordinal);
-        AssertIsAtItsRevisions(run.Newest);
+            "shop: its keys are read again, because what was read before is damaged: ", backups.Notices, StringComparison.Ordinal);
+        AssertIsAtItsRevisions(backups.Newest);
     }
 
     [Fact]
@@ -268,24 +265,24 @@ public sealed class BackupCreationTests : IDisposable
         await CreateAsync("shop", 1);
         await InterruptAsync();
         system.RingVersion = 2;
-        var told = await run.DoAsync("create");
-        Assert.Contains(" belongs to another system, so a new one begins\n", told, StringComparison.Ordinal);
-        Assert.DoesNotContain("were read before", told, StringComparison.Ordinal);
+        await backups.CreateAsync();
+        Assert.Contains(" belongs to another system, so a new one begins\n", backups.Notices, StringComparison.Ordinal);
+        Assert.DoesNotContain("were read before", backups.Notices, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Space_is_freed_before_anything_is_written()
     {
         await CreateAsync("shop", 1);
-        await run.DoAsync("create");
+        await backups.CreateAsync();
         Assert.NotEmpty(PartFiles());
-        File.Delete(run.Folder.ManifestOf(run.Newest.Id));
+        File.Delete(backups.Folder.ManifestOf(backups.Newest.Id));
         for (var i = 0; i < 10; i++)
         {
             system.Failures.Enqueue(RejectionReason.Unavailable);
         }
 
-        Assert.Equal(5, (await run.RunAsync("create")).ExitCode);
+        await FailsAsync(BackupError.Unavailable, backups.CreateAsync());
         Assert.Empty(PartFiles());
     }
 
@@ -293,9 +290,9 @@ public sealed class BackupCreationTests : IDisposable
     public async Task Files_that_are_not_its_own_are_never_deleted()
     {
         await CreateAsync("shop", 1);
-        await run.DoAsync("create");
-        var parts = Path.Combine(run.Path, "parts");
-        var elsewhere = Directory.CreateDirectory(Path.Combine(run.Path, "..", "elsewhere")).FullName;
+        await backups.CreateAsync();
+        var parts = Path.Combine(backups.Path, "parts");
+        var elsewhere = Directory.CreateDirectory(Path.Combine(backups.Path, "..", "elsewhere")).FullName;
         string[] foreign =
         [
             Path.Combine(elsewhere, new string('a', 64)), Path.Combine(parts, "notes.txt"),
@@ -304,7 +301,7 @@ public sealed class BackupCreationTests : IDisposable
         Assert.All(foreign, static file => File.WriteAllText(file, "mine"));
         Directory.CreateSymbolicLink(Path.Combine(parts, "zz"), elsewhere);
 
-        await run.DoAsync("create");
+        await backups.CreateAsync();
 
         Assert.All(foreign, static file => Assert.True(File.Exists(file), file));
     }
@@ -313,11 +310,11 @@ public sealed class BackupCreationTests : IDisposable
     public async Task Silos_that_return_no_changes_end_it_with_a_message()
     {
         var time = new FakeTimeProvider();
-        using var patient = new BackupRun(system, time);
+        using var patient = new TestBackups(system, time);
         await CreateAsync("shop", 1);
         system.IsSilent = true;
         system.BeforeRevision = () => system.Put("shop", "late", "1");
-        var creating = patient.RunAsync("create");
+        var creating = patient.CreateAsync();
         for (var i = 0; i < 60_000 && !creating.IsCompleted; i++)
         {
             // It may not wait for the clock yet, so go on until it ends. The limit is only for a wait without end.
@@ -326,10 +323,10 @@ public sealed class BackupCreationTests : IDisposable
         }
 
         Assert.True(creating.IsCompleted, "it waits for ever");
-        var (exitCode, _, error) = await creating;
-        Assert.Equal(5, exitCode);
+        var failure = await FailsAsync(BackupError.Unavailable, creating);
         Assert.StartsWith(
-            "multidc: keyspace 'shop': changes are missing, and silos have returned none for 5 minutes. ", error, StringComparison.Ordinal);
+            "keyspace 'shop': changes are missing, and silos have returned none for 5 minutes. ", failure.Message,
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -359,15 +356,15 @@ public sealed class BackupCreationTests : IDisposable
     private async Task InterruptAsync()
     {
         system.BeforeRevision = () => system.Failures.Enqueue(RejectionReason.Unavailable);
-        Assert.Equal(5, (await run.RunAsync("create")).ExitCode);
+        await FailsAsync(BackupError.Unavailable, backups.CreateAsync());
         system.BeforeRevision = static () => { };
         system.Failures.Clear();
     }
 
     private bool HasListedPart() =>
-        new DirectoryInfo(run.Folder.Unfinished).EnumerateFiles($"*{BackupFolder.PartListEnding}").Any(static list => list.Length > 0);
+        new DirectoryInfo(backups.Folder.Unfinished).EnumerateFiles($"*{BackupFolder.PartListEnding}").Any(static list => list.Length > 0);
 
-    private string[] PartFiles() => Directory.GetFiles(Path.Combine(run.Path, "parts"), "*", SearchOption.AllDirectories);
+    private string[] PartFiles() => Directory.GetFiles(Path.Combine(backups.Path, "parts"), "*", SearchOption.AllDirectories);
 
     private void WriteSome(Random random, int most, string? only = null)
     {
@@ -392,7 +389,7 @@ public sealed class BackupCreationTests : IDisposable
     }
 
     private SortedDictionary<string, string> StateOf(KeyspaceBackup keyspace) => new(
-        keyspace.Parts.SelectMany(part => run.Folder.Read(part)).ToDictionary(
+        keyspace.Parts.SelectMany(part => backups.Folder.Read(part)).ToDictionary(
             static entry => System.Text.Encoding.UTF8.GetString(entry.Key.Span),
             static entry => System.Text.Encoding.UTF8.GetString(entry.Value!.Value.Span)),
         StringComparer.Ordinal);

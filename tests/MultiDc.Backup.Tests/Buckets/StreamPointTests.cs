@@ -1,11 +1,10 @@
 using System.Text;
 using MultiDc.Backup.Chains;
-using MultiDc.Backup.Tests.Buckets;
+using MultiDc.Backup.Tests.Backups;
 using MultiDc.Client;
-using MultiDc.Host.Tests.Backups;
 using MultiDc.Ring;
 
-namespace MultiDc.Host.Tests.Buckets;
+namespace MultiDc.Backup.Tests.Buckets;
 
 /// <summary>A backup of streams is of one moment, or its restore warns.</summary>
 public sealed class StreamPointTests
@@ -67,10 +66,10 @@ public sealed class StreamPointTests
     public async Task A_restore_warns_of_streams_whose_shards_are_not_of_one_moment(int shards, bool transactions, string kind, bool warns)
     {
         using var system = new InMemoryMultiDc(shardCount: shards, transactions: transactions);
-        using var run = new BackupRun(system.Client);
+        using var backups = new TestBackups(system.Client);
         await system.Client.Keyspace("default").PutAsync(kind == "without streams" ? State : Cursor, "1:{}");
-        await run.DoAsync("create");
-        var quiet = run.Newest;
+        await backups.CreateAsync();
+        var quiet = backups.Newest;
         var manifest = quiet with
         {
             Id = $"{quiet.Id}-2",
@@ -78,14 +77,14 @@ public sealed class StreamPointTests
             From = kind == "salvaged" ? DateTimeOffset.UnixEpoch : quiet.From,
             Keyspaces = [quiet.Keyspaces[0] with { IsStaggered = kind == "staggered" }],
         };
-        using (run.Folder.Open())
+        using (backups.Folder.Open())
         {
-            manifest.Write(run.Folder);
+            manifest.Write(backups.Folder);
         }
 
-        var said = await run.DoAsync("restore", "--backup", manifest.Id, "--keyspace", "default", "--overwrite");
+        await backups.RestoreAsync(new() { BackupId = manifest.Id, Keyspaces = ["default"], Overwrite = true });
 
-        Assert.Equal(warns, said.Contains(Warning, StringComparison.Ordinal));
+        Assert.Equal(warns, backups.Notices.Contains(Warning, StringComparison.Ordinal));
     }
 
     private static string KeyInShard(int shard, string prefix) => Enumerable.Range(0, 100).Select(number => $"{prefix}{{{number}}}/1")

@@ -1,12 +1,10 @@
 using System.Text;
 using Microsoft.Extensions.Time.Testing;
-using MultiDc.Backup;
-using MultiDc.Backup.Tests.Backups;
 using MultiDc.Client;
-using MultiDc.Host.Tests.Loading;
 using MultiDc.Ring;
+using static MultiDc.Backup.Tests.Backups.TestBackups;
 
-namespace MultiDc.Host.Tests.Backups;
+namespace MultiDc.Backup.Tests.Backups;
 
 /// <summary>The backup has a small keyspace, and then one of several parts. The system has neither.</summary>
 public sealed class ResumedRestoreTests : IAsyncLifetime, IDisposable
@@ -15,14 +13,14 @@ public sealed class ResumedRestoreTests : IAsyncLifetime, IDisposable
     private readonly TemporaryFolder state = new();
     private readonly BusySystem system;
     private readonly InterceptedClient client;
-    private readonly BackupRun run;
+    private readonly TestBackups backups;
     private SortedDictionary<string, string> saved = [];
 
     public ResumedRestoreTests()
     {
         system = new(time);
         client = InterceptedClient.Around(system);
-        run = new(client.Proxy, time) { Variables = { ["XDG_STATE_HOME"] = state.Path } };
+        backups = new(client.Proxy, time) { CheckpointFolder = state.Path };
     }
 
     private string[] Checkpoints => Directory.GetFiles(state.Path, "*", SearchOption.AllDirectories);
@@ -39,7 +37,7 @@ public sealed class ResumedRestoreTests : IAsyncLifetime, IDisposable
         }
 
         saved = system.StateOf("orders");
-        await run.DoAsync("create");
+        await backups.CreateAsync();
         await system.DropKeyspaceAsync("carts");
         await system.DropKeyspaceAsync("orders");
     }
@@ -48,23 +46,24 @@ public sealed class ResumedRestoreTests : IAsyncLifetime, IDisposable
 
     public void Dispose()
     {
-        run.Dispose();
+        backups.Dispose();
         state.Dispose();
     }
 
     [Fact]
-    public async Task The_same_command_goes_on_behind_its_checkpoint_and_only_once()
+    public async Task The_same_call_goes_on_behind_its_checkpoint_and_only_once()
     {
         await InterruptAsync();
         system.Put("carts", "cart", "used since");
         system.BeforeKey = static key => Assert.NotEqual("k10", key);
 
-        Assert.Contains("orders: going on after ", await run.DoAsync("restore"));
+        await backups.RestoreAsync();
+        Assert.Contains("orders: going on after ", backups.Notices);
         Assert.Equal(saved, system.StateOf("orders"));
         Assert.Equal("used since", system.StateOf("carts")["cart"]);
         Assert.Equal(100_000, (await system.ListKeyspacesAsync())!.Single(static one => one.Name == "orders").MaxValueBytes);
         Assert.Empty(Checkpoints);
-        Assert.Equal(3, (await run.RunAsync("restore")).ExitCode);
+        await FailsAsync(BackupError.Rejected, backups.RestoreAsync());
     }
 
     [Fact]
@@ -72,10 +71,9 @@ public sealed class ResumedRestoreTests : IAsyncLifetime, IDisposable
     {
         await InterruptAsync();
         system.Put("orders", "app/index/by.1/m/{order/1}", "");
-        var (exitCode, _, error) = await run.RunAsync("restore");
+        await backups.RestoreAsync();
 
-        Assert.DoesNotContain("app/index/", error);
-        Assert.Equal(0, exitCode);
+        Assert.DoesNotContain("app/index/", backups.Notices);
     }
 
     [Theory]
@@ -85,7 +83,7 @@ public sealed class ResumedRestoreTests : IAsyncLifetime, IDisposable
     {
         await InterruptAsync();
         system.Put("orders", "k10", value);
-        await run.DoAsync("restore", "--overwrite");
+        await backups.RestoreAsync(new() { Overwrite = true });
         Assert.Equal(saved, system.StateOf("orders"));
     }
 
@@ -96,11 +94,10 @@ public sealed class ResumedRestoreTests : IAsyncLifetime, IDisposable
     {
         await InterruptAsync();
         system.Put("orders", key, null);
-        var (exitCode, _, error) = await run.RunAsync("restore");
+        await FailsAsync(BackupError.Rejected, backups.RestoreAsync());
 
         Assert.Equal(saved.Keys.Except([key]), system.StateOf("orders").Keys);
-        Assert.Contains($"key '{key}' was deleted during the restore, and stays deleted", error);
-        Assert.Equal(3, exitCode);
+        Assert.Contains($"key '{key}' was deleted during the restore, and stays deleted", backups.Notices);
     }
 
     [Fact]
@@ -117,12 +114,11 @@ public sealed class ResumedRestoreTests : IAsyncLifetime, IDisposable
             await send();
             throw new IOException("cut");
         };
-        Assert.Contains("To continue, rerun the command. ", (await run.RunAsync("restore")).Error);
+        await RequireInterruptionAsync();
         client.OnBatch = static (_, send) => send();
-        var (exitCode, _, error) = await run.RunAsync("restore");
+        await FailsAsync(BackupError.Rejected, backups.RestoreAsync());
 
-        Assert.Contains("key 'k48' was deleted during the restore, which may have brought it back", error);
-        Assert.Equal(3, exitCode);
+        Assert.Contains("key 'k48' was deleted during the restore, which may have brought it back", backups.Notices);
     }
 
     [Fact]
@@ -131,7 +127,8 @@ public sealed class ResumedRestoreTests : IAsyncLifetime, IDisposable
         await InterruptAsync();
         system.Put("orders", "k10", null);
         system.ForgetChanges();
-        Assert.Contains("orders: the restore cannot check for all concurrent deletes", await run.DoAsync("restore"));
+        await backups.RestoreAsync();
+        Assert.Contains("orders: the restore cannot check for all concurrent deletes", backups.Notices);
         Assert.Equal(saved, system.StateOf("orders"));
     }
 
@@ -143,10 +140,10 @@ public sealed class ResumedRestoreTests : IAsyncLifetime, IDisposable
     {
         await InterruptAsync();
         system.Put("orders", key, "theirs");
-        var (exitCode, _, error) = await run.RunAsync("restore");
+        var failure = await FailsAsync(BackupError.Rejected, backups.RestoreAsync());
 
-        Assert.Equal((3, "theirs"), (exitCode, system.StateOf("orders")[key]));
-        Assert.Matches($"somebody else has written key '{key}'.* --overwrite .* only these keyspaces: --keyspace orders", error);
+        Assert.Equal("theirs", system.StateOf("orders")[key]);
+        Assert.Matches($"somebody else has written key '{key}'.* Overwrite .* only these keyspaces: orders", failure.Message);
     }
 
     [Theory]
@@ -175,16 +172,15 @@ public sealed class ResumedRestoreTests : IAsyncLifetime, IDisposable
         };
         if (isResumed)
         {
-            Assert.Contains("To continue, rerun the command. ", (await run.RunAsync("restore")).Error);
+            await RequireInterruptionAsync();
             interrupts = false;
         }
 
-        var (exitCode, output, error) = await run.RunAsync("restore");
+        var failure = await FailsAsync(BackupError.Rejected, backups.RestoreAsync());
 
-        Assert.Equal(3, exitCode);
         Assert.Equal("paid", system.StateOf(keyspace)[key]);
-        Assert.Contains($"somebody else has written key '{key}' of keyspace '{keyspace}'", error);
-        Assert.Contains("except for 1 key that others wrote", output);
+        Assert.Contains($"somebody else has written key '{key}' of keyspace '{keyspace}'", failure.Message);
+        Assert.Equal(1, backups.Restored.Single(one => one.Name == keyspace).Kept);
         Assert.Equal(saved.Where(one => one.Key != key), system.StateOf("orders").Where(one => one.Key != key));
         Assert.Equal(100_000, (await system.ListKeyspacesAsync())!.Single(static one => one.Name == "orders").MaxValueBytes);
     }
@@ -197,7 +193,7 @@ public sealed class ResumedRestoreTests : IAsyncLifetime, IDisposable
             AppliedBatch { Succeeded: true } => new Unknown("lost"),
             var other => other,
         };
-        Assert.Contains("41 keys written", await run.DoAsync("restore"));
+        Assert.Equal(41, (await backups.RestoreAsync()).Keyspaces[^1].Written);
         Assert.Equal(saved, system.StateOf("orders"));
     }
 
@@ -208,9 +204,9 @@ public sealed class ResumedRestoreTests : IAsyncLifetime, IDisposable
     {
         await InterruptAsync();
         time.Advance(TimeSpan.FromSeconds(1));
-        await (isBackupNew ? run.DoAsync("create") : CreateAgainAsync());
+        await (isBackupNew ? backups.CreateAsync() : CreateAgainAsync());
         system.Put("orders", "k10", saved["k10"]);
-        Assert.Contains("has keys, so nothing was written", (await run.RunAsync("restore")).Error);
+        Assert.Contains("has keys, so nothing was written", (await FailsAsync(BackupError.Rejected, backups.RestoreAsync())).Message);
     }
 
     [Fact]
@@ -222,7 +218,8 @@ public sealed class ResumedRestoreTests : IAsyncLifetime, IDisposable
             ? Task.FromResult<IReadOnlyList<KeyspaceDescriptor>?>([])
             : null;
         await InterruptAsync();
-        Assert.Contains("orders: going on after ", await run.DoAsync("restore"));
+        await backups.RestoreAsync();
+        Assert.Contains("orders: going on after ", backups.Notices);
     }
 
     [Theory]
@@ -236,9 +233,8 @@ public sealed class ResumedRestoreTests : IAsyncLifetime, IDisposable
             await CreateAgainAsync();
             return written ?? await send();
         };
-        var (exitCode, _, error) = await run.RunAsync("restore", "--keyspace", "carts", "--as", "orders");
-        Assert.Equal(3, exitCode);
-        Assert.Contains("was dropped", error);
+        var failure = await FailsAsync(BackupError.Rejected, backups.RestoreAsync(new() { Keyspaces = ["carts"], NewName = "orders" }));
+        Assert.Contains("was dropped", failure.Message);
         Assert.Empty(system.StateOf("orders"));
     }
 
@@ -253,15 +249,17 @@ public sealed class ResumedRestoreTests : IAsyncLifetime, IDisposable
 
         // Both shards are read at once, so they share the refusals.
         Enumerable.Repeat(RejectionReason.Overloaded, 10).ToList().ForEach(system.Failures.Enqueue);
-        Assert.Contains("A read is being repeated", await run.DoAsync("restore"));
+        await backups.RestoreAsync();
+        Assert.Contains("A read is being repeated", backups.Notices);
         Assert.Equal(saved, system.StateOf("orders"));
     }
 
     [Fact]
     public async Task A_restore_needs_no_folder_for_checkpoints()
     {
-        run.Variables["XDG_STATE_HOME"] = state.File("file", "no folder");
-        Assert.Contains("No checkpoint can be kept", await run.DoAsync("restore"));
+        backups.CheckpointFolder = state.File("file", "no folder");
+        await backups.RestoreAsync();
+        Assert.Contains("No checkpoint can be kept", backups.Notices);
     }
 
     [Theory]
@@ -270,7 +268,7 @@ public sealed class ResumedRestoreTests : IAsyncLifetime, IDisposable
     [Trait("Check", "true")]
     public void The_checkpoint_keeps_its_format_and_a_damaged_one_is_none(string golden, bool hasPosition)
     {
-        var work = new BackupWork(system, run.Folder, default, new(null, time), new(null, Assert.Fail, time), time, new());
+        var work = new BackupWork(system, backups.Folder, default, new(null, time), new(null, Assert.Fail, time), time, new());
         var checkpoints = new RestoreCheckpoints(work, state.Path, "restore");
         var keyspace = new KeyspaceDescriptor("orders", 8, default) { FirstIndex = 7 };
         var checkpoint = new RestoreCheckpoint(true, false, 12, 3456, 78)
@@ -281,7 +279,7 @@ public sealed class ResumedRestoreTests : IAsyncLifetime, IDisposable
         Assert.Equal(checkpoint, checkpoints.Read(keyspace));
         var path = Assert.Single(Checkpoints);
         Assert.Equal(
-            File.ReadAllText(Repository.PathOf("tests", "MultiDc.Host.Tests", "Loading", "Golden", golden)),
+            File.ReadAllText(Repository.PathOf("tests", "MultiDc.Backup.Tests", "Backups", golden)),
             $"{Path.GetFileName(path)}\n{File.ReadAllText(path)}");
 
         var (bytes, random) = (File.ReadAllBytes(path), new Random(1));
@@ -303,7 +301,10 @@ public sealed class ResumedRestoreTests : IAsyncLifetime, IDisposable
     private async Task InterruptAsync()
     {
         client.OnBatch = static (batch, send) => batch.Then[0].Key.Span.SequenceEqual("k48"u8) ? throw new IOException("cut") : send();
-        Assert.Contains("To continue, rerun the command. ", (await run.RunAsync("restore")).Error);
+        await RequireInterruptionAsync();
         client.OnBatch = static (_, send) => send();
     }
+
+    private async Task RequireInterruptionAsync() =>
+        Assert.Contains("To continue, rerun the call. ", (await FailsAsync(BackupError.Unexpected, backups.RestoreAsync())).Message);
 }

@@ -1,7 +1,7 @@
 using MultiDc.Client;
 using MultiDc.Grains;
 
-namespace MultiDc.Host.Tests.Backups;
+namespace MultiDc.Backup.Tests.Backups;
 
 /// <summary>The client of a restore. It lets a test act as another client at chosen moments.</summary>
 internal sealed class RacingClient(IMultiDcClient inner, RacingClient.Moments moments) : DelegatingMultiDcClient(inner)

@@ -1,9 +1,8 @@
-using MultiDc.Backup.Tests.Backups;
 using MultiDc.Client;
 using MultiDc.Grains;
 using MultiDc.Ring;
 
-namespace MultiDc.Host.Tests.Backups;
+namespace MultiDc.Backup.Tests.Backups;
 
 /// <summary>A restore directly after <c>datacenter replace</c>, through a datacenter whose copy of the ring lags.</summary>
 public sealed class RestoreAfterReplacementTests
@@ -13,14 +12,14 @@ public sealed class RestoreAfterReplacementTests
     {
         var system = new BusySystem(TimeProvider.System);
         var client = new LaggingClient(system);
-        using var run = new BackupRun(client);
+        using var backups = new TestBackups(client);
         await system.CreateKeyspaceAsync("orders", 2);
         system.Put("orders", "order", "saved");
-        await run.DoAsync("create");
+        await backups.CreateAsync();
 
-        var output = await run.DoAsync("restore", "--as", "copy");
+        await backups.RestoreAsync(new() { NewName = "copy" });
 
-        Assert.Contains("copy: dc1 has been replaced", output, StringComparison.Ordinal);
+        Assert.Contains("copy: dc1 has been replaced", backups.Notices, StringComparison.Ordinal);
         Assert.Equal(["dc1 dc2 dc3", "dc2 dc3"], client.Creations);
         Assert.Equal("saved", Assert.Single(system.StateOf("copy")).Value);
     }
