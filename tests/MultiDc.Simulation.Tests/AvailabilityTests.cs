@@ -19,6 +19,7 @@ public sealed class AvailabilityTests(ITestOutputHelper output)
     }
 
     [Theory]
+    [Trait("Group", "simulations")]
     [InlineData(95)] // A renewal needs four flushes.
     [InlineData(133)] // The handover waits in a congested link, with leader leases.
     [InlineData(255)] // Only the clients' links flap.
@@ -78,6 +79,7 @@ public sealed class AvailabilityTests(ITestOutputHelper output)
 
     [Fact]
     [Trait("Tier", "cluster")]
+    [Trait("Group", "simulations")]
     public async Task A_seed_gives_the_same_run_twice()
     {
         string[] run = ["run", "--seed", "7", "--verbose"];

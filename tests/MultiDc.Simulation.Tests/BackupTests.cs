@@ -19,6 +19,7 @@ public sealed class BackupTests(ITestOutputHelper output)
 
     [Theory]
     [Trait("Tier", "cluster")]
+    [Trait("Group", "simulations")]
     [InlineData(10184452479241559)] // a damaged point from a clock that was behind lost to a former keyspace's point
     [InlineData(10184452479243955)] // after two chains had begun with the same time, no further chain began
     [InlineData(83311231000485)] // damage went unnoticed in the branch that an overlapping writer had left
@@ -45,6 +46,7 @@ public sealed class BackupTests(ITestOutputHelper output)
 
     [Fact]
     [Trait("Tier", "cluster")]
+    [Trait("Group", "simulations")]
     public async Task A_seed_gives_the_same_run_twice()
     {
         string[] run = ["run", "--seed", "77", "--verbose"];

@@ -33,6 +33,7 @@ public sealed class DeterminismTests
 
     [Fact]
     [Trait("Tier", "system")]
+    [Trait("Group", "simulations")]
     public async Task Another_process_under_other_load_gives_the_same_digest()
     {
         var here = new SimulationRun(8).Go().Digest;

@@ -42,6 +42,7 @@ public sealed class GlobalGrainTests(ITestOutputHelper output)
 
     [Fact]
     [Trait("Tier", "cluster")]
+    [Trait("Group", "simulations")]
     public async Task A_seed_gives_the_same_run_twice()
     {
         string[] run = ["run", "--seed", "77", "--verbose"];

@@ -9,6 +9,7 @@ public sealed class HistoryFetchSweepTests
 
     [Fact]
     [Trait("Tier", "cluster")]
+    [Trait("Group", "simulations")]
     public void Histories_are_fetched_amid_evictions_and_watchers_and_survive_a_rolling_restart()
     {
         var results = Run(First, seeds: 12);

@@ -30,6 +30,7 @@ public sealed class IndexTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Group", "simulations")]
     public async Task A_seed_gives_the_same_run_twice()
     {
         string[] run = ["run", "--seed", "1", "--verbose"];

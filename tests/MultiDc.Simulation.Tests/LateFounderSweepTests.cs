@@ -9,6 +9,7 @@ public sealed class LateFounderSweepTests
 
     [Fact]
     [Trait("Tier", "cluster")]
+    [Trait("Group", "simulations")]
     public void Founders_return_after_compactions_and_moves_with_empty_disks_and_with_rivals()
     {
         var results = Run(First, seeds: 24);

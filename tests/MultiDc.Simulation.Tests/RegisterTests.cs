@@ -35,6 +35,7 @@ public sealed class RegisterTests(ITestOutputHelper output)
     [Theory]
     [MemberData(nameof(Casts))]
     [Trait("Tier", "cluster")]
+    [Trait("Group", "simulations")]
     public void No_order_of_messages_breaks_a_rule(string cast)
     {
         var states = OrderSearch.Go(OrderSearch.Casts[cast]);

@@ -44,6 +44,7 @@ public sealed class StreamTests(ITestOutputHelper output)
 
     [Fact]
     [Trait("Tier", "cluster")]
+    [Trait("Group", "simulations")]
     public async Task A_seed_gives_the_same_run_twice()
     {
         string[] run = ["run", "--seed", "77", "--verbose"];
