@@ -54,7 +54,7 @@ usage: compare.sh [OPTION...]      measures MultiDc, etcd and others by turns; p
                                    dotnext (the Raft of DotNext.Net.Cluster), kahuna, ping (a no-op call of MultiDc's silos, the ceiling),
                                    grain-redis and grain-multidc (the grains of "grain" with their state in Redis, or in MultiDc),
                                    grain-waitaof (the same in Redis with two replicas, where each write waits for WAITAOF),
-                                   multidc-0.6.0 (the previous release, under its own "multidc bench"), and variants,
+                                   multidc-previous (the last release, under its own "multidc bench"), and variants,
                                    each a keyspace: multidc[-RELEASE][+SHARDS][+together|+spread][+follower-commits][+large]
   --skip PATTERN                   leave out the turns whose WORKLOAD,CLIENTS,SYSTEM matches, such as '*,1,*+*'; repeatable
   --rounds N                       turns of each system; figures are medians; default: 5

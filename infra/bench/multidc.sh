@@ -1,8 +1,8 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # it shares variables with compare.sh
 # The system multidc, its previous release, and their variants, such as multidc+64+together: further keyspaces in the same silos.
 
-readonly releases=(multidc-0.6.0)
-declare -A release_programs=() release_ports=([multidc-0.6.0]=101)
+readonly releases=(multidc-previous)
+declare -A release_programs=() release_ports=([multidc-previous]=101)
 
 is_release() { is_one_of "${1%%+*}" "${releases[@]}"; }
 is_multidc() { [ "${1%%+*}" = multidc ] || is_release "$1"; }
@@ -40,7 +40,7 @@ ask_multidc() {
 
 require_release() {
     release_programs[$1]=$(bash "$root/tests/MultiDc.Upgrade.Tests/prepare.sh" "${1#*-}")/silo/multidc ||
-        die "$missing" "release ${1#*-} could not be built; that needs the history of the repository"
+        die "$missing" "the previous release could not be built; that needs the history of the repository"
 }
 
 # The settings of the silos of all releases. Those of --set come last, and win.
@@ -73,14 +73,14 @@ start_silos() {
 
 # Another system beside today's, with the same Redis servers: it has another name, other ports and other folders.
 start_release() {
-    say "starting three silos of release ${1#*-}"
+    say "starting three silos of the previous release"
     local n folder options environment
     mapfile -t options < <(silo_settings)
     mapfile -t environment < <(heap_limit)
     for n in 1 2 3; do
         folder=$MULTIDC_LOCAL/$1-dc$n
         mkdir "$folder"
-        sed -E -e "s/\"multidc-local\"/\"${1//./-}\"/; s|/dc$n-a/store\"|/$1-dc$n/store\"|" \
+        sed -E -e "s/\"multidc-local\"/\"$1\"/; s|/dc$n-a/store\"|/$1-dc$n/store\"|" \
             -e "s/(:|: )([12][123])001\b/\1\2${release_ports[$1]}/g" \
             "$MULTIDC_LOCAL/dc$n-a/appsettings.json" >"$folder/appsettings.json"
         start_server "$1" $n "$folder/silo.log" env -u MULTIDC_LOCAL DOTNET_EnableDiagnostics=0 "${environment[@]}" \
