@@ -90,6 +90,24 @@ public sealed class LeaderChangeTests
         Assert.IsType<ReadServed>(group.Settled(read));
     }
 
+    [Fact]
+    public void A_new_leader_that_has_not_read_the_ring_applies_no_batch_with_a_prefix()
+    {
+        DrivenTime.Begin();
+        using var group = new PumpGroup();
+        var leader = group.ElectLeader();
+        var session = group.OpenSession(leader);
+        using var activation = Activate(group, leader);
+        using var metrics = new SiloMetrics(null, null!);
+        var requests = new ClientRequests(
+            leader.Address, activation, new(Options.Create(new MultiDcOptions())), leader.Time, metrics, owners: null!);
+        var batch = BatchOperation.Of(null, [new DeletePrefixOperation("k"u8.ToArray())]);
+
+        var result = group.Settled(requests.WriteAsync(new(session, new(1), batch, Limit)));
+
+        Assert.Equal(RejectionReason.NotReady, Assert.IsType<Rejected>(result).Reason);
+    }
+
     [Theory]
     [InlineData(5000, 400)]
     [InlineData(100, 50)]
