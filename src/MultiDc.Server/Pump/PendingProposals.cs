@@ -85,7 +85,9 @@ internal sealed class PendingProposals(TimeProvider time, SiloLoad? load)
             if (request.Write is { } write && request.ProposedAs!.Value.Term == writesTerm && writes.Remove(write, out var open))
             {
                 writeBytes -= WriteWindow.SizeOf(open.Request.WaitingBytes);
-                window.Note(time.GetElapsedTime(open.ProposedAt), open.BytesInProgress);
+                var took = time.GetElapsedTime(open.ProposedAt);
+                window.Note(took, open.BytesInProgress);
+                load?.NoteCommit(took, open.BytesInProgress);
             }
             else if (request.OpeningId is { } opening && request.ProposedAs!.Value.Term == writesTerm)
             {

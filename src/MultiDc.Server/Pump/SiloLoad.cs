@@ -24,7 +24,9 @@ internal sealed class SiloLoad(Func<StoreLoad> measure, TimeProvider time)
     private const int SmallWriteBytes = 1024;
     private const double MostBytesPerSecond = 64 * 1024 * 1024;
     private const double LeastBytesPerSecond = 256 * 1024;
+    private const int BacklogBytes = 64 * 1024;
 
+    private static readonly TimeSpan BacklogTime = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan ShortestBusy = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan MeasureEvery = TimeSpan.FromMilliseconds(50);
 
@@ -37,6 +39,7 @@ internal sealed class SiloLoad(Func<StoreLoad> measure, TimeProvider time)
     private long measureAtTicks;
     private long busyUntilTicks;
     private long delayedUntilTicks;
+    private long backlogUntilTicks;
 
     /// <summary>Runs a measurement. By default the thread pool does, which also brings the writes that it must slow.</summary>
     public Action<Action> Run { private get; init; } = static work => _ = Background.Begin(() => Task.Run(work));
@@ -52,6 +55,9 @@ internal sealed class SiloLoad(Func<StoreLoad> measure, TimeProvider time)
 
     /// <summary>True if the store is busy, and pumps were delayed lately. Other silos get the same writes, and may be late too.</summary>
     public bool IsStrained => Now.Ticks < Volatile.Read(ref delayedUntilTicks) && IsBusy;
+
+    /// <summary>True if writes have lately queued in this silo's leaders, which then send as much as the links accept.</summary>
+    public bool HasBacklog => Now.Ticks < Volatile.Read(ref backlogUntilTicks);
 
     /// <summary>How long the answer to a chunk of a snapshot waits. It stays far below the sender's time limit.</summary>
     public TimeSpan ChunkDelay => TimeSpan.FromSeconds(Math.Pow(Store.Pressure, 2));
@@ -97,6 +103,15 @@ internal sealed class SiloLoad(Func<StoreLoad> measure, TimeProvider time)
                 var until = busyUntilTicks + TimeSpan.FromSeconds(bytes * BusySecondsPerByte).Ticks;
                 Volatile.Write(ref busyUntilTicks, Math.Clamp(until, (now + ShortestBusy).Ticks, (now + Memory).Ticks));
             }
+        }
+    }
+
+    /// <summary>A leader has committed a write, which it proposed while this many bytes were in progress.</summary>
+    public void NoteCommit(TimeSpan took, long bytesInProgress)
+    {
+        if (took >= BacklogTime && bytesInProgress >= BacklogBytes)
+        {
+            Volatile.Write(ref backlogUntilTicks, (Now + DelayWindow.Length).Ticks);
         }
     }
 

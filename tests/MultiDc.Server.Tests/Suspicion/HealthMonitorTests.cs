@@ -62,6 +62,18 @@ public sealed class HealthMonitorTests
         Assert.Equal(Fitness.Degraded, silos["a"].Monitor.Fitness);
     }
 
+    [Theory]
+    [InlineData(150, false, true)]
+    [InlineData(150, true, false)]
+    [InlineData(300, true, true)]
+    public void A_backlog_of_writes_explains_only_a_short_delay_of_the_network(int delayMs, bool hasBacklog, bool isDegraded)
+    {
+        var silos = new MonitoredSilos { Delay = (from, to) => from == "a" || to == "a" ? delayMs : 0 };
+        silos["a"].HasBacklog = hasBacklog;
+        silos.Run(10);
+        Assert.Equal(isDegraded, silos.Blamed.Contains("a"));
+    }
+
     [Fact]
     public void A_degraded_neighbor_does_not_delay_the_verdict_on_a_hung_disk()
     {

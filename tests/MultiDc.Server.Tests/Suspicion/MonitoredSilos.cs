@@ -54,7 +54,7 @@ internal sealed class MonitoredSilos
         var store = new StoreDelay(TimeSpan.FromMilliseconds(silo.FlushMs), silo.HungFor, Idle: TimeSpan.FromSeconds(1));
         var sentAt = Now;
         PeerLink[] links = [.. silos.Where(other => other != silo).Select(static other => new PeerLink(other.Peer, IsConnected: true))];
-        var duties = silo.Monitor.Tick(links, store, sentAt);
+        var duties = silo.Monitor.Tick(links, store, sentAt, silo.HasBacklog);
         silo.Probes += duties.ProbesStore ? 1 : 0;
         silo.Wakes += duties.WakesReplicas ? 1 : 0;
         if (silo.Verdict is not null)
@@ -88,6 +88,8 @@ internal sealed class MonitoredSilos
         public bool IsHung { get; set; }
 
         public TimeSpan HungFor { get; set; }
+
+        public bool HasBacklog { get; set; }
 
         public bool IsPaused { get; set; }
 

@@ -21,7 +21,7 @@ internal sealed class ModelProber(AvailabilityWorld world, Silo silo)
     {
         var before = silo.Health.Fitness;
         var links = targets.ConvertAll(static target => new PeerLink(PeerOf(target), target.IsWithinCluster || target.IsUp));
-        var duties = silo.Health.Tick(links, silo.Load.Timer.Read(), world.Now);
+        var duties = silo.Health.Tick(links, silo.Load.Timer.Read(), world.Now, silo.Load.HasBacklog);
         foreach (var peer in duties.Pings)
         {
             world.Watch(PingAsync(targets.Find(target => PeerOf(target) == peer)!));

@@ -88,7 +88,8 @@ internal sealed class HealthMonitor(HealthSettings settings) : ISuspicions
     /// <param name="links">All silos that this one pings.</param>
     /// <param name="store">The delays of its store.</param>
     /// <param name="now">The time. If more than a tick has passed, the process was paused.</param>
-    public HealthDuties Tick(IReadOnlyList<PeerLink> links, StoreDelay store, TimeSpan now)
+    /// <param name="hasBacklog">See <see cref="SiloLoad.HasBacklog"/>.</param>
+    public HealthDuties Tick(IReadOnlyList<PeerLink> links, StoreDelay store, TimeSpan now, bool hasBacklog = false)
     {
         lock (gate)
         {
@@ -98,7 +99,7 @@ internal sealed class HealthMonitor(HealthSettings settings) : ISuspicions
             var before = state.Verdict;
             var wasOverloaded = state.IsOverloaded;
             var answering = peers.FindAll(peer => peer.HasAnsweredRecently(now));
-            Judge(answering, store, now);
+            Judge(answering, store, hasBacklog, now);
 
             // A recovering silo has no leaders and so writes little. Without probes, it could miss a relapse.
             var isComparing = answering.Exists(peer => report.IsSlow || state.Verdict is not null || peer.Report is { IsSlow: true });
@@ -195,7 +196,7 @@ internal sealed class HealthMonitor(HealthSettings settings) : ISuspicions
         return newlyLate;
     }
 
-    private void Judge(List<PeerWatch> answering, StoreDelay store, TimeSpan now)
+    private void Judge(List<PeerWatch> answering, StoreDelay store, bool hasBacklog, TimeSpan now)
     {
         var links = MeasureLinks(now, out var network);
 
@@ -207,7 +208,8 @@ internal sealed class HealthMonitor(HealthSettings settings) : ISuspicions
         var assumed = own with { Unfinished = TimeSpan.Zero, Network = TimeSpan.Zero };
         var others = answering.ConvertAll(peer => new PeerDelays(
             peer.Peer.Datacenter, peer.Report?.Delays ?? assumed, now - peer.AskedAt, peer.Report?.Verdict is { IsRecovering: false }));
-        var slowness = HealthRules.Judge(own, others, answering.Min(static peer => peer.Usual).GetValueOrDefault(), settings);
+        var judged = hasBacklog ? HealthRules.WithoutOwnQueue(own, settings) : own;
+        var slowness = HealthRules.Judge(judged, others, answering.Min(static peer => peer.Usual).GetValueOrDefault(), settings);
         state.Observe(slowness, DescribeSurroundings(answering, slowness?.Cause, now), now);
 
         report = new(settings.Process, own, links)

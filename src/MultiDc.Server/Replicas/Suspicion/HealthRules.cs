@@ -26,6 +26,7 @@ internal static class HealthRules
     private const double PingsPerWrite = 1.5;
     private const int SlowFactor = 2;
     private const int HungFactor = 6;
+    private const int OwnQueueFactor = 2;
 
     /// <summary>Returns null if the silo is about as quick as the others.</summary>
     /// <param name="own">The silo's delays.</param>
@@ -58,6 +59,13 @@ internal static class HealthRules
 
         Slowness Find(SlowPart part, bool isHung) => new(part, own.Of(part), Typical(others, other => other.Delays.Of(part)), isHung);
     }
+
+    /// <summary>
+    /// Leaders that fill their links keep a short queue in the network. They would do the same in any other silo, so that delay does not
+    /// count.
+    /// </summary>
+    public static SiloDelays WithoutOwnQueue(SiloDelays own, HealthSettings settings) =>
+        own.Network <= OwnQueueFactor * settings.LeastExcess ? own with { Network = TimeSpan.Zero } : own;
 
     /// <summary>
     /// A delay is a silo's own only if all its links have it. But if the second-best link is worse, callers there pay for the best one

@@ -38,7 +38,7 @@ internal sealed partial class SiloProber(
         var verdictBefore = monitor.Report.Verdict;
         var keptLeaders = monitor.KeepsLeaders;
         var now = Now;
-        var duties = monitor.Tick(all.ConvertAll(static target => target.Link), load.Timer.Read(), now);
+        var duties = monitor.Tick(all.ConvertAll(static target => target.Link), load.Timer.Read(), now, load.HasBacklog);
         foreach (var target in all.Where(target => duties.Pings.Contains(target.Link.Peer)))
         {
             _ = PingAsync(target, now);
