@@ -81,7 +81,7 @@ start_release() {
         folder=$MULTIDC_LOCAL/$1-dc$n
         mkdir "$folder"
         sed -E -e "s/\"multidc-local\"/\"$1\"/; s|/dc$n-a/store\"|/$1-dc$n/store\"|" \
-            -e "s/(:|: )([12][123])001\b/\1\2${release_ports[$1]}/g" \
+            -e '/"Insecure"/d' -e "s/(:|: )([12][123])001\b/\1\2${release_ports[$1]}/g" \
             "$MULTIDC_LOCAL/dc$n-a/appsettings.json" >"$folder/appsettings.json"
         start_server "$1" $n "$folder/silo.log" env -u MULTIDC_LOCAL DOTNET_EnableDiagnostics=0 "${environment[@]}" \
             "${release_programs[$1]}" run --config "$folder/appsettings.json" "${options[@]}"

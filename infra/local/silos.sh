@@ -10,13 +10,15 @@ write_configuration() {
         rocksdb) keep='"Store": "Embedded"' ;;
         postgres) keep="\"Store\": \"Postgres\", \"Postgres\": \"Host=$(address_of "$dc");Port=$(postgres_port "$dc");Username=multidc;Database=multidc;SSL Mode=Disable\"" ;;
     esac
+    # The file has the silo key.
+    (umask 077 && touch "$(silo_folder "$silo")/appsettings.json")
     cat >"$(silo_folder "$silo")/appsettings.json" <<EOF
 {
   "MultiDc": {
     "ClusterId": "multidc-local",
     "SiloKey": "$(<"$run/silo-key")",
     "Datacenter": "$dc",
-    "DataFolder": "$(silo_folder "$silo")/store",$(tls_settings "$dc")$(access_settings)
+    "DataFolder": "$(silo_folder "$silo")/store",$(tls_settings "$dc")$(access_settings)$(insecure_setting "$dc")
     "Datacenters": [
 $(gateways_of_all)
     ],
@@ -48,6 +50,17 @@ tls_settings() {
 access_settings() {
     [ "$access" = off ] || printf '\n    "Access": { "Mode": "%s", "Administrators": ["admin"] },' "$access"
 }
+
+# Only a system on loopback addresses without TLS, or a fully secured one, does without it. Release 0.6.0 refuses the setting.
+insecure_setting() {
+    [ "$access" != enforce ] || return 0
+    [[ $mode = namespaces || $tls != off ]] || return 0
+    [ ! -f "$run/$1.program" ] || [[ $("$(<"$run/$1.program")" run --help) = *--insecure* ]] || return 0
+    printf '\n    "Insecure": true,'
+}
+
+# As "multidc init" does it. A silo that is wiped later has no marker.
+allow_bootstrap() { (umask 077 && mkdir -p "$(silo_folder "$1")/store" && touch "$(silo_folder "$1")/store/BOOTSTRAP"); }
 
 change_tls() {
     local wanted=${1:-}

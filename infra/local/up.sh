@@ -165,6 +165,7 @@ bring_up() {
 
     [ "$tls" = off ] || create_certificates
     for silo in $(all_silos); do write_configuration "$silo"; done
+    [ "$mode" = loopback ] || for silo in $(first_silos); do allow_bootstrap "$silo"; done
     for silo in $(first_silos); do launch_silo "$silo"; done
     for silo in $(first_silos); do wait_for_silo "$silo"; done
     wait_for $silo_patience_seconds "${datacenters[0]}-a" "$(silo_folder "${datacenters[0]}-a")/silo.log" "seen all replicas run" system_ready

@@ -106,7 +106,13 @@ internal sealed class BackupFolder(string path)
     public static void WriteWhole(string file, ReadOnlySpan<byte> content, string temporaryEnding = TemporaryEnding)
     {
         var unfinished = file + temporaryEnding;
-        using (var stream = new FileStream(unfinished, FileMode.Create, FileAccess.Write, FileShare.None, 0, FileOptions.WriteThrough))
+        var options = new FileStreamOptions
+        {
+            Mode = FileMode.Create, Access = FileAccess.Write, Share = FileShare.None, BufferSize = 0, Options = FileOptions.WriteThrough,
+        };
+
+        // The folders are private. If the owner opens them to a group, its members can copy the backups.
+        using (var stream = PrivateFile.Open(unfinished, options, PrivateFile.OwnerOnly | UnixFileMode.GroupRead))
         {
             stream.Write(content);
         }

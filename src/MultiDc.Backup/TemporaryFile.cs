@@ -13,8 +13,7 @@ internal static class TemporaryFile
             return new(path, options);
         }
 
-        options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        var file = new FileStream(path, options);
+        var file = PrivateFile.Open(path, options);
         File.Delete(path);
         return file;
     }

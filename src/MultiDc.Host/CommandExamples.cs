@@ -27,6 +27,7 @@ internal static class CommandExamples
         multidc app create shop --config prod/admin.json
         multidc run --web
         multidc run --config silo.json --set Silo:GatewayPort=30001
+        multidc bootstrap --config prod/admin.json --timeout 2m
         multidc get greeting
         multidc get greeting --gateway east=10.1.0.5:30000 --timeout 5s
         multidc get logo --raw > logo.png

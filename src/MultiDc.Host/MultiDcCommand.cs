@@ -114,6 +114,7 @@ internal static class MultiDcCommand
         CustomersCommand.Create(),
         new InitCommand(surroundings).Create(),
         RunCommand.Create(surroundings),
+        BootstrapCommand.Create(surroundings),
         AppCommand.Create(surroundings),
         GetCommand.Create(surroundings),
         PutCommand.Create(surroundings),

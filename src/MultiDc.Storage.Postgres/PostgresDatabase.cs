@@ -55,7 +55,7 @@ internal sealed class PostgresDatabase : IAsyncDisposable
         Description = Describe(options.ConnectionString);
         Durability = new ServerDurability(Description, logger);
         views = new(options.MaxOpenViews);
-        var connection = new NpgsqlConnectionStringBuilder(options.ConnectionString)
+        var connection = new NpgsqlConnectionStringBuilder(PostgresTls.Read(options.ConnectionString).ConnectionString)
         {
             Multiplexing = false,
             Pooling = true,
@@ -112,7 +112,7 @@ internal sealed class PostgresDatabase : IAsyncDisposable
         }
         catch (Exception exception) when (exception is NpgsqlException or TimeoutException)
         {
-            throw new StoreOpenException($"{Description} cannot be used: {exception.Message}", exception);
+            throw new StoreOpenException($"{Description} cannot be used: {exception.Message}{PostgresTls.AdviceFor(exception)}", exception);
         }
         catch (StoreUnavailableException exception)
         {

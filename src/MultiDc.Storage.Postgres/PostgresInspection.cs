@@ -41,8 +41,10 @@ internal sealed class PostgresInspection : IStoppedStore
     {
         new PostgresReplicaStoreOptions { ConnectionString = connectionString, ClusterId = "any" }.Validate();
         var description = PostgresDatabase.Describe(connectionString);
-        var connection = new NpgsqlConnection(
-            new NpgsqlConnectionStringBuilder(connectionString) { Pooling = false, Multiplexing = false }.ConnectionString);
+        var settings = PostgresTls.Read(connectionString);
+        settings.Pooling = false;
+        settings.Multiplexing = false;
+        var connection = new NpgsqlConnection(settings.ConnectionString);
         try
         {
             connection.Open();
@@ -53,7 +55,8 @@ internal sealed class PostgresInspection : IStoppedStore
             connection.Dispose();
             if (exception is NpgsqlException or TimeoutException or System.Net.Sockets.SocketException)
             {
-                throw new StoreOpenException($"{description} cannot be read: {exception.Message}", exception);
+                throw new StoreOpenException(
+                    $"{description} cannot be read: {exception.Message}{PostgresTls.AdviceFor(exception)}", exception);
             }
 
             throw;

@@ -7,7 +7,7 @@ public sealed record PostgresReplicaStoreOptions
 {
     /// <summary>
     /// The Npgsql connection string of the database that all silos of the datacenter share. Never printed, because it can contain a
-    /// password. Required.
+    /// password. Unless it sets <c>SSL Mode</c>, a server on another machine gets <c>VerifyFull</c>. Required.
     /// </summary>
     public required string ConnectionString { get; init; }
 

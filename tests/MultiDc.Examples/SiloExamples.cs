@@ -29,6 +29,8 @@ internal static class SiloExamples
                 options.ClusterId = "shop";
                 options.Datacenter = "east";
                 options.DataFolder = "/var/lib/shop/multidc";
+                options.Tls.CaFile = "certs/ca.pem";
+                options.Tls.CertificateFile = "certs/east.pem";
                 options.Datacenters.Add(new() { Name = "east", Gateways = { "10.1.0.5:30000" } });
                 options.Datacenters.Add(new() { Name = "west", Gateways = { "10.2.0.5:30000" } });
                 options.Datacenters.Add(new() { Name = "north", Gateways = { "10.3.0.5:30000" } });

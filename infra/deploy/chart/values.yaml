@@ -128,7 +128,7 @@ dns:
   # Everybody who reaches the port can find the services that this user may read.
   user: dns
 
-# Any other settings of docs/reference/configuration.md, such as { MultiDc: { Backup: { Keep: 30d } } }.
+# Any other settings of docs/reference/configuration.md, such as { MultiDc: { Backup: { Keep: 30d } } }. Passwords are refused.
 settings: {}
 # A secret with settings that contain passwords. Write "__" instead of ":" in its keys, such as Silo__Postgres.
 settingsSecret: ""

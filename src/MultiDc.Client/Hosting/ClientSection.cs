@@ -17,7 +17,7 @@ internal static class ClientSection
     public static readonly IReadOnlyCollection<string> SettingsOfSilos =
     [
         "Access", "AvoidDegradedSilos", "BacklogBytes", "Backup",
-        "DataFolder", "ElectionTimeoutTicks", "FoundingDelay", "HeartbeatTicks", "Keyspaces", "LeaderLeases",
+        "DataFolder", "ElectionTimeoutTicks", "FoundingDelay", "HeartbeatTicks", "Insecure", "Keyspaces", "LeaderLeases",
         "LeaseMargin", "LeaseMaxDriftPpm", "LogMemoryBytes", "MaxWaitingWatchers", "MemoryLimitBytes", "PreferredLeaderDatacenters",
         "PumpThreads", "QuiesceAfterTicks", "RefillBytesPerSecond", "RefillLogBytes", "RefuseForeignRestores", "ReplaceLostStores",
         "ShowCallsToFilters", "SiloKey",

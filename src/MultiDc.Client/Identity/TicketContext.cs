@@ -111,6 +111,8 @@ internal sealed class TicketedRing(IRingGrain inner, ITicketSource tickets) : IR
 /// <summary>What operators ask, with the caller's ticket.</summary>
 internal sealed class TicketedOperator(IOperatorGrain inner, ITicketSource tickets) : IOperatorGrain
 {
+    public Task<OperatorReply> AllowBootstrapAsync(DatacenterId datacenter) => Ask(() => inner.AllowBootstrapAsync(datacenter));
+
     public Task<ForgetSiloReply> ForgetSiloAsync(DatacenterId datacenter, string silo) =>
         Ask(() => inner.ForgetSiloAsync(datacenter, silo));
 

@@ -19,14 +19,9 @@ internal static partial class BackupCommand
             var (path, key) = (parsed.GetRequiredValue(file), RandomNumberGenerator.GetBytes(ObjectCodec.KeyBytes));
             var options =
                 new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, Options = FileOptions.WriteThrough };
-            if (!OperatingSystem.IsWindows())
-            {
-                options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-            }
-
             try
             {
-                using var writer = new StreamWriter(path, options);
+                using var writer = new StreamWriter(PrivateFile.Open(path, options));
                 writer.Write($"{Convert.ToHexStringLower(key)}\n");
             }
             catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or ArgumentException)

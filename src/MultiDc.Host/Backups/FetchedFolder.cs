@@ -16,7 +16,7 @@ internal sealed class FetchedFolder : IDisposable
         Path = System.IO.Path.Combine(above, $"fetched-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(purpose)))[..16]}");
         try
         {
-            Directory.CreateDirectory(above);
+            PrivateFolder.Create(above);
             held = new($"{Path}.lock", FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None, 0, FileOptions.DeleteOnClose);
             Delete();
         }

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Options;
 using MultiDc.Host.Web;
 using MultiDc.Routing.Settings;
+using MultiDc.Server.Basics;
 using MultiDc.Server.Hosting;
 
 namespace MultiDc.Host.Consul;
@@ -42,10 +43,9 @@ internal sealed record ConsulSettings(ConsulApiOptions Options, IPEndPoint Endpo
     // MapMultiDcConsul checks its options too, but only when the silo runs already.
     private IEnumerable<string> FindProblems(MultiDcOptions multiDc)
     {
-        if (!IPAddress.IsLoopback(Endpoint.Address) && !WebAddress.IsGuarded(multiDc))
+        foreach (var unprotected in SecurityRules.FindProblemsOfPort(multiDc, Endpoint.Address, AddressName))
         {
-            yield return $"other machines can reach {AddressName} {Options.Address}, and could change everything without authenticating. "
-                + "Turn on MultiDc:Tls and set MultiDc:Access:Mode to Enforce, or listen on 127.0.0.1";
+            yield return unprotected;
         }
 
         if (!Names.IsKeyspace(Options.Keyspace) || Names.IsSystemKeyspace(Options.Keyspace))

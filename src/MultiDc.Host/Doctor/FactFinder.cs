@@ -17,7 +17,6 @@ using MultiDc.Ring;
 using MultiDc.Routing;
 using MultiDc.Routing.Certificates;
 using MultiDc.Routing.Links;
-using MultiDc.Routing.Settings;
 using MultiDc.Server.Basics;
 using MultiDc.Server.Hosting;
 
@@ -127,7 +126,9 @@ internal sealed class FactFinder(
     private static string[] FindIdleSecurity(IConfiguration file)
     {
         var options = new MultiDcOptions();
-        return SettingsSection.Bind(file.GetSection("MultiDc"), options, typeof(MultiDcClientOptions)) is { Count: > 0 } mistakes
+        var mistakes = SiloSettings.Bind(file.GetSection("MultiDc"), options, typeof(MultiDcClientOptions));
+        SecurityRules.ApplyDefaults(options);
+        return mistakes.Count > 0
             ? [.. mistakes.Where(static mistake => mistake.StartsWith("MultiDc:Access", StringComparison.OrdinalIgnoreCase))]
             : [.. SiloSecuritySettings.FindIdle(file, options, isShared: true)];
     }

@@ -29,7 +29,6 @@ internal static class ProductionChecks
     private static IEnumerable<Finding> OfSystem(SystemFacts facts)
     {
         SystemDescription[] systems = [.. facts.Datacenters.Select(static one => one.System).OfType<SystemDescription>()];
-        SiloSecurity[] silos = [.. systems.SelectMany(static one => one.Silos.IsDefault ? [] : one.Silos)];
         if (facts.Datacenters.Count is > 0 and < DatacentersToSurvive)
         {
             yield return Warn(
@@ -42,15 +41,6 @@ internal static class ProductionChecks
             yield return Warn(
                 Check.Settings, "The system has the default name, so clients and restores cannot tell it from a test system",
                 "A running system cannot be renamed. Set MultiDc:ClusterId for a new one, and restore a backup there");
-        }
-
-        string[] open =
-            [.. silos.Where(static one => one.TlsMode != "Require" || one.Access != "Enforce").Select(static one => one.Silo)];
-        if (open.Length > 0)
-        {
-            yield return Warn(
-                Check.Access, $"TLS or permissions are not enforced on {Examination.Name(open)}",
-                "Turn on both, which needs no downtime: docs/operate/security.md");
         }
 
         if (systems.Any(static one => !one.RefusesForeignRestores))

@@ -21,7 +21,7 @@ internal static class SiloChecks
         var isOneMachine = facts.Silos.DistinctBy(static one => one.Datacenter).Count() is var datacenters && datacenters > 0
             && (datacenters > 1 || facts.Datacenters.Count == 1)
             && facts.Silos.All(one => one.Usage.Machine is { } machine && machine == facts.Silos[0].Usage.Machine);
-        return (isOneMachine ? [DescribeDevelopment(facts)] : OfMachines(facts).Concat(OfOpenPorts(facts)))
+        return (isOneMachine ? [DescribeDevelopment(facts)] : OfMachines(facts)).Concat(OfInsecureSilos(facts))
             .Concat(OfRights(facts)).Concat(OfClocks(facts)).Concat(OfReleases(facts)).Concat(OfCertificates(facts))
             .Concat(OfDisks(facts));
     }
@@ -38,7 +38,6 @@ internal static class SiloChecks
     private static Finding DescribeDevelopment(SystemFacts facts) => new(
         facts.IsOnLoopback ? Severity.Note : facts.AdviceSeverity, Check.Machines,
         (facts.Silos.Count == 1 ? "The only silo has the only copy of all data" : "All silos run on one machine")
-        + (facts.Datacenters.Any(static one => one.System?.Open is not null) ? ", and accept connections without TLS" : "")
         + ". This is suitable only for development",
         "For production, see docs/concepts/topologies.md");
 
@@ -66,12 +65,12 @@ internal static class SiloChecks
         }
     }
 
-    private static IEnumerable<Finding> OfOpenPorts(SystemFacts facts) => facts.Datacenters
+    private static IEnumerable<Finding> OfInsecureSilos(SystemFacts facts) => facts.Datacenters
         .Where(static one => one.System?.Open is not null).GroupBy(static one => one.System!.Open)
         .Select(static same => new Finding(
             Severity.Warning, Check.Access,
-            $"Unauthenticated clients can use {string.Join(" and ", same.Select(static one => one.Name))}: {same.Key}",
-            "Turn on TLS, which needs no downtime: docs/operate/security.md"));
+            $"Silos in {string.Join(" and ", same.Select(static one => one.Name))} are insecure: {same.Key}",
+            "Turn on TLS and permissions, and remove MultiDc:Insecure. That needs no downtime: docs/operate/security.md"));
 
     private static IEnumerable<Finding> OfRights(SystemFacts facts)
     {
@@ -90,13 +89,6 @@ internal static class SiloChecks
                     $"Silos differ in {name}: {Describe(kinds)}",
                     "Finish the change, one silo at a time: docs/operate/security.md");
             }
-        }
-
-        if (silos.Length > 0 && silos.All(static one => one.TlsMode == "Require" && one.Access != "Enforce"))
-        {
-            yield return new(
-                Severity.Note, Check.Access, "Anyone with a certificate can read, write and drop everything",
-                "Turn on access control, which needs no downtime: docs/operate/security.md");
         }
     }
 

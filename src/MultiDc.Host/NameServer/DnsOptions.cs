@@ -4,6 +4,7 @@ using Microsoft.Extensions.Options;
 using MultiDc.Access;
 using MultiDc.Host.Web;
 using MultiDc.Routing.Settings;
+using MultiDc.Server.Basics;
 using MultiDc.Server.Hosting;
 
 namespace MultiDc.Host.NameServer;
@@ -53,7 +54,9 @@ internal sealed class DnsOptions
 
     private IEnumerable<string> FindProblems(MultiDcOptions multiDc) => new[]
     {
-        WebAddress.Parse(Address, DefaultAddress) is null ? WebAddress.DescribeInvalid(AddressName, Address, DefaultAddress) : null,
+        WebAddress.Parse(Address, DefaultAddress) is { } endpoint
+            ? SecurityRules.FindProblemsOfPort(multiDc, endpoint.Address, AddressName).FirstOrDefault()
+            : WebAddress.DescribeInvalid(AddressName, Address, DefaultAddress),
         Domain.Length > 100 || DnsResponse.EncodeName(Zone) is null
             ? $"{Section}:Domain '{Domain}' is not a name of at most 100 letters, digits, '-' and '.', such as consul" : null,
         MaxQueriesPerSecond < 1 ? $"{Section}:MaxQueriesPerSecond must be at least 1" : null,

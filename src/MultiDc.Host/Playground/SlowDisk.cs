@@ -15,7 +15,7 @@ internal sealed class SlowDisk(string folder)
 
     public void TurnOn()
     {
-        Directory.CreateDirectory(folder);
+        PrivateFolder.Create(folder);
         File.WriteAllBytes(marker, []);
     }
 

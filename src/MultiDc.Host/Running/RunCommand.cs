@@ -19,13 +19,13 @@ internal static class RunCommand
         Run one silo until Ctrl-C, SIGTERM or SIGHUP.
 
         Without a configuration, the command starts a development silo: one datacenter, which only this machine can reach, with its
-        data in ./data/dc1.
+        data in ./data/dc1. A silo that other machines can reach needs TLS, permissions and a silo key, which 'multidc init' sets up.
 
         The configuration is read from these sources. Later ones override earlier ones:
           1. appsettings.json in the working folder
           2. the --config file
           3. environment variables that begin with MULTIDC_, such as MULTIDC_MultiDc__Datacenter=dc1
-          4. --set
+          4. --set and --insecure
           5. the address after --web, --consul or --dns
 
         At startup, the silo waits until its network address, PostgreSQL and Redis are available and its certificate is valid.
@@ -57,10 +57,19 @@ internal static class RunCommand
             HelpName = "address:port",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var command = new Command("run", Description) { config, set, web, consul, dns };
+        var insecure = new Option<bool>("--insecure")
+        {
+            Description = "Run without TLS or enforced permissions, even if other machines can reach the silo. Sets MultiDc:Insecure.",
+        };
+        var command = new Command("run", Description) { config, set, web, consul, dns, insecure };
         command.SetAction(async (parsed, cancellationToken) =>
         {
             var settings = (parsed.GetValue(set) ?? []).Select(ParseSetting).ToList();
+            if (parsed.GetValue(insecure))
+            {
+                settings.Add(new("MultiDc:Insecure", bool.TrueString));
+            }
+
             var configuration = RunConfiguration.Read(surroundings.WorkingFolder, parsed.GetValue(config)?.FullName, settings);
             OpenPort(web, "Web:Address", WebOptions.DefaultAddress);
             OpenPort(consul, ConsulSettings.AddressName, ConsulApiOptions.DefaultAddress);
@@ -138,8 +147,7 @@ internal static class RunCommand
             await output.WriteLineAsync($"memory: {memory}").ConfigureAwait(false);
         }
 
-        var listenSetting = silo.ListenAddress.Length > 0 ? "Silo:ListenAddress" : "Silo:Address";
-        await wait.UntilAddressAsync(silo.ListensOn, listenSetting, cancellationToken).ConfigureAwait(false);
+        await wait.UntilAddressAsync(silo.ListensOn, silo.ListenSetting, cancellationToken).ConfigureAwait(false);
         ListeningPorts.Require(silo);
         if (web is not null)
         {

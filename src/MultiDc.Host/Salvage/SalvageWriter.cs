@@ -22,13 +22,7 @@ internal sealed class SalvageWriter : IDisposable
         {
             Mode = FileMode.Create, Access = FileAccess.Write, Options = FileOptions.WriteThrough, BufferSize = 0,
         };
-        if (!OperatingSystem.IsWindows())
-        {
-            // It has all keys and values.
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        }
-
-        file = new($"{this.path}.new", options);
+        file = PrivateFile.Open($"{this.path}.new", options);
         waiting.Write(SalvageFile.Format);
     }
 

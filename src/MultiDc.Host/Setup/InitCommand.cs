@@ -4,6 +4,7 @@ using MultiDc.Backup;
 using MultiDc.Backup.Stores;
 using MultiDc.CommandLine;
 using MultiDc.CommandLine.Output;
+using MultiDc.Server.Replicas.Founding;
 
 namespace MultiDc.Host.Setup;
 
@@ -15,12 +16,13 @@ internal sealed class InitCommand(Surroundings surroundings)
     private const string ValuesFile = "values.yaml";
     private const string SiloKeyFile = $"{SetupFolder.Secrets}/silo.key";
     private const string BackupKey = "backup.key";
+    private const string MarkerText = "This file lets the silo create a new system. Delete it if the system exists already.\n";
     private const int SiloKeyDigits = 64;
 
     private const string Description = """
         Write the certificates and configuration of a new system, with TLS and permissions turned on.
 
-        Each datacenter gets a folder for its silo, which you copy to that machine. The command contacts no system. It never overwrites a
+        Each datacenter gets a folder for its silo, which you move to that machine. The command contacts no system. It never overwrites a
         file, so you can repeat it after an interruption.
         """;
 
@@ -105,7 +107,14 @@ internal sealed class InitCommand(Surroundings surroundings)
             folder.AddCopy($"{own.Name}/{BackupKey}", BackupKey);
         }
 
-        folder.Add($"{own.Name}/appsettings.json", () => SetupFolder.TextOf(SettingsFiles.OfSilo(plan, own, folder.Read(SiloKeyFile))));
+        // The silo deletes the marker when it uses it, and a repeated command must not bring it back.
+        var settings = $"{own.Name}/appsettings.json";
+        if (!folder.Has(settings))
+        {
+            folder.Add($"{own.Name}/{SettingsFiles.DataFolder}/{BootstrapMarker.FileName}", static () => MarkerText);
+        }
+
+        folder.Add(settings, () => SetupFolder.TextOf(SettingsFiles.OfSilo(plan, own, folder.Read(SiloKeyFile))));
     }
 
     private static CommandException Wrong(string problem) => new(ExitCode.WrongUsage, problem);
@@ -206,7 +215,7 @@ internal sealed class InitCommand(Surroundings surroundings)
         }
         else
         {
-            output.WriteLine("Copy each datacenter's folder to its machine, and start its silo there:");
+            output.WriteLine("Move each datacenter's folder to its machine, and start its silo there:");
             foreach (var datacenter in plan.Datacenters)
             {
                 output.WriteLine($"  multidc run --config {At(datacenter.Name, "appsettings.json")}");

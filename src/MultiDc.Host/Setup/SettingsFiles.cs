@@ -10,6 +10,7 @@ namespace MultiDc.Host.Setup;
 internal static class SettingsFiles
 {
     public const int PlanFormat = 1;
+    public const string DataFolder = "data";
 
     private const string Here = ConfigFolder.Prefix;
 
@@ -30,7 +31,7 @@ internal static class SettingsFiles
     {
         var section = SectionOf(plan, own, $"{Here}ca.pem", $"{Here}silo.pem");
         section["SiloKey"] = siloKey;
-        section["DataFolder"] = $"{Here}data";
+        section["DataFolder"] = $"{Here}{DataFolder}";
         section["Access"] = new JsonObject { ["Mode"] = "Enforce", ["Administrators"] = ListOf([SetupFolder.Administrator]) };
         section["RefuseForeignRestores"] = true;
         section["Keyspaces"] = DescribeKeyspaces();

@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using MultiDc.CommandLine;
 using MultiDc.CommandLine.Certificates;
+using MultiDc.Server.Basics;
 
 namespace MultiDc.Host.Setup;
 
@@ -12,7 +13,7 @@ internal sealed class SetupFolder(string root, TimeProvider time)
 {
     public const string Secrets = "certs";
     public const string Applications = "apps";
-    public const string Administrator = "admin";
+    public const string Administrator = SecurityRules.DefaultAdministrator;
 
     public static readonly TimeSpan CertificateLifetime = TimeSpan.FromDays(365);
 
@@ -54,24 +55,30 @@ internal sealed class SetupFolder(string root, TimeProvider time)
 
     private static bool IsUnfinished(string path) => path.EndsWith(UnfinishedSuffix, StringComparison.Ordinal);
 
-    private static bool Write(string path, byte[] bytes)
+    private bool Write(string path, byte[] bytes)
     {
+        CreateFolder(Path.GetDirectoryName(path)!);
         var unfinished = path + UnfinishedSuffix;
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, Options = FileOptions.WriteThrough };
-        if (!OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        }
-
-        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
         File.Delete(unfinished);
-        using (var stream = new FileStream(unfinished, options))
+        using (var stream = PrivateFile.Open(unfinished, options))
         {
             stream.Write(bytes);
         }
 
         File.Move(unfinished, path, overwrite: false);
         return true;
+    }
+
+    // Every level from the root down is private.
+    private void CreateFolder(string folder)
+    {
+        if (folder.Length > Path.TrimEndingDirectorySeparator(Path.GetFullPath(root)).Length)
+        {
+            CreateFolder(Path.GetDirectoryName(folder)!);
+        }
+
+        PrivateFolder.Create(folder);
     }
 
     private static T Try<T>(string path, Func<T> use)

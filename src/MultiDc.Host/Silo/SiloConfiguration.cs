@@ -4,8 +4,10 @@ using Microsoft.Extensions.Options;
 using MultiDc.Backup.Scheduling;
 using MultiDc.Host.Backups;
 using MultiDc.Routing.Settings;
+using MultiDc.Server.Basics;
 using MultiDc.Server.Hosting;
 using MultiDc.Storage.Postgres;
+using Npgsql;
 using StackExchange.Redis;
 
 namespace MultiDc.Host.Silo;
@@ -28,15 +30,27 @@ internal static class SiloConfiguration
             .. SiloSettings.Bind(configuration.GetSection("MultiDc"), multiDc),
             .. SettingsSection.Bind(configuration.GetSection("Silo"), silo),
         ];
+        SecurityRules.ApplyDefaults(multiDc);
         problems = [.. IdleSettings.Find(configuration, multiDc, problems.Length == 0), .. problems];
         if (problems.Length == 0)
         {
             problems = [.. silo.Store == SiloStore.Embedded ? Problems(multiDc) : [], .. Problems(silo)];
         }
 
+        if (problems.Length == 0)
+        {
+            problems = [.. SecurityRules.FindProblemsOfPort(multiDc, silo.ListensOn, silo.ListenSetting)];
+        }
+
         if (problems.Length == 0 && BackupSilo.SettingsOf(multiDc) is { } backups)
         {
             BackupPlan.Read(backups, BucketOptions.Providers);
+        }
+
+        if (problems.Length == 0 && silo.Store == SiloStore.Postgres)
+        {
+            // The store and the grain storage both connect with this string.
+            silo.Postgres = PostgresTls.Read(silo.Postgres, multiDc.Tls.IsOn ? SslMode.VerifyFull : SslMode.Prefer).ConnectionString;
         }
 
         return problems.Length == 0 ? (multiDc, silo) : throw new OptionsValidationException("Silo", typeof(SiloOptions), problems);
@@ -146,10 +160,10 @@ internal static class SiloConfiguration
         {
             return ConfigurationOptions.Parse(redis).EndPoints.Count > 0 ? null : Empty;
         }
-        catch (ArgumentException exception)
+        catch (ArgumentException)
         {
-            // Do not print the text, because it may contain a password.
-            return $"Silo:Redis cannot be read: {exception.Message}";
+            // The message quotes the unknown keyword, which is a part of the password if that contains a comma.
+            return "Silo:Redis cannot be read: it is host:port, followed by options of StackExchange.Redis, such as ,password=...";
         }
     }
 }

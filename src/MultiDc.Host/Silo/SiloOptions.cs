@@ -48,7 +48,8 @@ internal sealed class SiloOptions
     /// <summary>
     /// For Postgres: the connection string of the database, in the format of Npgsql. Prepare the database with
     /// <c>infra/postgres/apply.sh</c>. It also stores the application's grains (the default grain storage). If the string contains a
-    /// password, set it in the environment.
+    /// password, set it in the environment. Unless it sets <c>SSL Mode</c>, a silo with TLS uses <c>VerifyFull</c> for a server on another
+    /// machine.
     /// </summary>
     public string Postgres { get; set => field = value ?? ""; } = "";
 
@@ -91,6 +92,8 @@ internal sealed class SiloOptions
     public bool UnsafeReadsWithoutReadIndex { get; set; }
 
     internal IPAddress ListensOn => IPAddress.Parse(ListenAddress.Length > 0 ? ListenAddress : Address);
+
+    internal string ListenSetting => ListenAddress.Length > 0 ? "Silo:ListenAddress" : "Silo:Address";
 }
 
 /// <summary>Where the membership table is kept.</summary>

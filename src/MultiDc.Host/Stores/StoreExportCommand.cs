@@ -62,14 +62,9 @@ internal static class StoreExportCommand
     private static StreamWriter Create(string path)
     {
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, BufferSize = 0 };
-        if (!OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        }
-
         try
         {
-            return new(new OutputStream(new FileStream(path, options), path), bufferSize: 64 * 1024);
+            return new(new OutputStream(PrivateFile.Open(path, options), path), bufferSize: 64 * 1024);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {

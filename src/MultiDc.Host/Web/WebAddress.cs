@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
-using MultiDc.Access;
+using MultiDc.Server.Basics;
 using MultiDc.Server.Hosting;
 
 namespace MultiDc.Host.Web;
@@ -40,20 +40,7 @@ internal static class WebAddress
         + (text.Count(static one => one == ':') > 1 ? ". Put an IPv6 address in brackets: [ADDRESS]:PORT" : "");
 
     /// <summary>Why the web face must not listen there. Null if it may.</summary>
-    public static string? DescribeProblem(WebOptions web, MultiDcOptions multiDc) => Parse(web.Address) is not { } endpoint
-            ? DescribeInvalid("Web:Address", web.Address, WebOptions.DefaultAddress)
-        : IPAddress.IsLoopback(endpoint.Address) || web.Open || IsGuarded(multiDc) ? null
-        : $"other machines can reach Web:Address {web.Address}, and visitors would not have to authenticate. Turn on MultiDc:Tls and set "
-            + "MultiDc:Access:Mode to Enforce, or listen on 127.0.0.1. If everybody may see the console, set Web:Open to true";
-
-    /// <summary>Why everybody who reaches the web face can see the console. Null if not.</summary>
-    public static string? DescribeOpen(WebOptions web, MultiDcOptions multiDc) =>
-        web.Open && multiDc.Access.Mode != AccessMode.Enforce
-            && Parse(web.Address) is { } endpoint && !IPAddress.IsLoopback(endpoint.Address)
-            ? $"whoever reaches {endpoint} can see the console and the metrics, because Web:Open is true"
-                + (web.ShowData ? ". They can read all keys and values, because Web:ShowData is true" : "")
-            : null;
-
-    /// <summary>True if visitors must say who they are, and nobody can listen in.</summary>
-    public static bool IsGuarded(MultiDcOptions multiDc) => multiDc is { Tls.IsOn: true, Access.Mode: AccessMode.Enforce };
+    public static string? DescribeProblem(WebOptions web, MultiDcOptions multiDc) => Parse(web.Address) is { } endpoint
+        ? SecurityRules.FindProblemsOfPort(multiDc, endpoint.Address, "Web:Address").FirstOrDefault()
+        : DescribeInvalid("Web:Address", web.Address, WebOptions.DefaultAddress);
 }

@@ -26,7 +26,7 @@ namespace MultiDc.Host.Web;
 /// The web face of <c>multidc run</c>. It is an application of its own beside the silo: it answers before the silo has started, and until
 /// it has stopped, so that others can see both.
 /// </summary>
-internal sealed partial class WebFace : IAsyncDisposable
+internal sealed class WebFace : IAsyncDisposable
 {
     private readonly WebApplication? application;
 
@@ -109,11 +109,6 @@ internal sealed partial class WebFace : IAsyncDisposable
         HealthEndpoints.Map(application, "/health", silo);
         await ListenAsync(application, $"the web server cannot listen on {endpoint} (Web:Address, --web)", cancellationToken)
             .ConfigureAwait(false);
-        if (WebAddress.DescribeOpen(web, multiDc) is { } reason)
-        {
-            LogOpen(silo.GetRequiredService<ILogger<WebFace>>(), reason);
-        }
-
         return new(application);
     }
 
@@ -145,7 +140,4 @@ internal sealed partial class WebFace : IAsyncDisposable
     }
 
     private static PortCertificate CertificateOf(WebOptions web) => new("Web", web.CertificateFile, web.KeyFile);
-
-    [LoggerMessage(1253, LogLevel.Warning, "The web face is open: {Reason}")]
-    private static partial void LogOpen(ILogger logger, string reason);
 }

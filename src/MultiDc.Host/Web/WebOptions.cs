@@ -12,8 +12,8 @@ internal sealed class WebOptions
     public string Address { get; set => field = value ?? ""; } = "";
 
     /// <summary>
-    /// True if everybody who reaches the address may see the console and the metrics. Not needed on the loopback address, or if TLS is on
-    /// and permissions are enforced. Default: false.
+    /// True if everybody who reaches the address may see the console and the metrics of a silo that does not enforce permissions. Default:
+    /// false, so only this machine may.
     /// </summary>
     public bool Open { get; set; }
 

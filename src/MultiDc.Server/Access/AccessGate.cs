@@ -56,6 +56,9 @@ internal sealed class AccessGate(
         : keeper.IsReady ? Policy.RightsOf(caller.Name, keyspace)
         : KeyspaceRights.None;
 
+    /// <summary>True if the caller has logged in with the certificate of a silo.</summary>
+    public bool HasSiloCertificate(Caller caller) => caller.Holder is not null && certificates.SiloNames().Contains(caller.Name);
+
     /// <summary>Notes that a request is not allowed.</summary>
     /// <param name="caller">Who has made it.</param>
     /// <param name="what">What he may not do, such as <c>write key 'a' of keyspace 'orders'</c>.</param>
@@ -119,7 +122,7 @@ internal sealed class AccessGate(
         }
 
         // Operators often pass a silo's configuration file, and thereby its certificate, without meaning to act as that silo.
-        var hint = certificates.SiloNames().Contains(caller.Name)
+        var hint = HasSiloCertificate(caller)
             ? "That is a silo's certificate; to use your own, pass it with --identity. "
             : "";
         return new(

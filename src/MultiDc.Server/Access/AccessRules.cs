@@ -21,6 +21,9 @@ internal sealed record AccessRule(
 
     /// <summary>Every user may call it.</summary>
     public static AccessRule Login { get; } = new(null, true);
+
+    /// <summary>True if a user who has logged in with a silo's certificate needs no right.</summary>
+    public bool AdmitsSiloCertificates { get; init; }
 }
 
 /// <summary>
@@ -65,6 +68,10 @@ internal static class AccessRules
         [Method<IOperatorGrain>(nameof(IOperatorGrain.RemoveDatacenterAsync))] = OnSystem("remove datacenter"),
         [Method<IOperatorGrain>(nameof(IOperatorGrain.ReplaceDatacenterAsync))] = OnSystem("replace datacenter"),
         [Method<IOperatorGrain>(nameof(IOperatorGrain.RemoveSiloAsync))] = OnSystem("remove silo"),
+
+        // The Helm chart has no administrator's certificate, and a system without data has no roles.
+        [Method<IOperatorGrain>(nameof(IOperatorGrain.AllowBootstrapAsync))] =
+            OnSystem("bootstrap datacenter") with { AdmitsSiloCertificates = true },
 
         [Method<IAccessGrain>(nameof(IAccessGrain.BeginLoginAsync))] = AccessRule.Open,
         [Method<IAccessGrain>(nameof(IAccessGrain.LoginAsync))] = AccessRule.Open,

@@ -8,12 +8,22 @@ public sealed class AccessOptions
 {
     /// <summary>
     /// Whether the silo checks user permissions. <see cref="AccessMode.Report"/> only logs and counts what it would refuse. Anything but
-    /// <see cref="AccessMode.Off"/> needs a <see cref="MultiDcOptions.SiloKey"/>. Default: <see cref="AccessMode.Off"/>.
+    /// <see cref="AccessMode.Off"/> needs a <see cref="MultiDcOptions.SiloKey"/>. Default: <see cref="AccessMode.Enforce"/> with TLS,
+    /// unless <see cref="MultiDcOptions.Insecure"/> is true. Otherwise <see cref="AccessMode.Off"/>.
     /// </summary>
-    public AccessMode Mode { get; set; }
+    public AccessMode Mode
+    {
+        get;
+        set
+        {
+            field = value;
+            HasMode = true;
+        }
+    }
 
     /// <summary>
-    /// The users who have all permissions regardless of their roles, identified by the common names of their certificates. Default: none.
+    /// The users who have all permissions regardless of their roles, identified by the common names of their certificates. Default:
+    /// <c>admin</c>.
     /// </summary>
     public IList<string> Administrators { get; init; } = [];
 
@@ -31,4 +41,7 @@ public sealed class AccessOptions
     /// </summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public bool UnsafeSenders { get; set; }
+
+    /// <summary>False if neither the configuration nor code has chosen a <see cref="Mode"/>.</summary>
+    internal bool HasMode { get; set; }
 }

@@ -24,12 +24,18 @@ public sealed class MultiDcOptions : MultiDcTopologyOptions
     /// <summary>
     /// A secret that only the silos of the system know. It must be the same on all silos in all datacenters, and have at least 32
     /// characters; <c>openssl rand -hex 32</c> creates one. Replicas reject messages without it, because any Orleans client can call any
-    /// grain. Set it in the environment or in a secret store, rather than in a file. No default. May be empty if there is only one
-    /// datacenter.
+    /// grain. Set it in the environment or in a secret store, rather than in a file. No default. Only a development system with one
+    /// datacenter can do without it.
     /// </summary>
     public string SiloKey { get; set => field = value ?? ""; } = "";
 
-    /// <summary>Whether the silo checks what its callers may do. Default: it does not.</summary>
+    /// <summary>
+    /// True to run without TLS, enforced permissions or a <see cref="SiloKey"/> although other machines can reach the silo, or to use TLS
+    /// without enforcing it and permissions. Anyone who can connect may then have full access. Default: false.
+    /// </summary>
+    public bool Insecure { get; set; }
+
+    /// <summary>Whether the silo checks what its callers may do. Default: it does if TLS is on.</summary>
     public AccessOptions Access { get; init; } = new();
 
     /// <summary>The backups that silos make by themselves.</summary>

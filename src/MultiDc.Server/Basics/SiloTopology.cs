@@ -18,6 +18,9 @@ internal sealed record SiloPlace(SiloAddress Address, string Name, DatacenterId 
     /// <summary>How the silo protects the system. Null until its metadata has arrived.</summary>
     public SiloSecurity? Security { get; init; }
 
+    /// <summary>True if the silo has <c>MultiDc:Insecure</c>. False until its metadata has arrived.</summary>
+    public bool IsInsecure { get; init; }
+
     /// <summary>The port of the silo's gateway. Zero until its metadata has arrived, and without a gateway.</summary>
     public int GatewayPort { get; init; }
 }
@@ -60,6 +63,9 @@ internal sealed class SiloTopology(IClusterMembershipService membership, ISiloMe
 
     /// <summary>The metadata key of <see cref="SiloSecurity.Tls"/>.</summary>
     public const string TlsKey = "multidc.tls";
+
+    /// <summary>The metadata key of <see cref="SiloPlace.IsInsecure"/>.</summary>
+    public const string InsecureKey = "multidc.insecure";
 
     /// <summary>The metadata key of <see cref="SiloPlace.GatewayPort"/>.</summary>
     public const string GatewayPortKey = "multidc.gateway_port";
@@ -130,6 +136,7 @@ internal sealed class SiloTopology(IClusterMembershipService membership, ISiloMe
                 : 0,
             MinProtocol = int.TryParse(tags.GetValueOrDefault(MinProtocolKey), out var minimum) ? minimum : 0,
             GatewayPort = int.TryParse(tags.GetValueOrDefault(GatewayPortKey), out var port) ? port : 0,
+            IsInsecure = tags.GetValueOrDefault(InsecureKey) == bool.TrueString,
             Security = tags.IsEmpty ? null : new(name, tags.GetValueOrDefault(AccessKey, Off), tags.GetValueOrDefault(TlsKey, Off)),
         };
     }

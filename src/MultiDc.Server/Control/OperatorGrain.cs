@@ -17,7 +17,7 @@ namespace MultiDc.Server.Control;
 [DatacenterPlacement, GrainDirectory(SiloLocalGrainDirectory.Name), Immovable, Reentrant]
 internal sealed class OperatorGrain(
     IDatacenterLinks links, ISiloTopology topology, SiloRetirement retirement, ReplicaMover mover, Balancer balancer,
-    ReplicaSetChanger replicaSets, SiloAuthenticator gate, TimeProvider time)
+    ReplicaSetChanger replicaSets, ReplicaHomeClient stores, SiloAuthenticator gate, TimeProvider time)
     : Grain, IOperatorGrain
 {
     // What an order advises if its datacenter is down.
@@ -26,6 +26,9 @@ internal sealed class OperatorGrain(
     private const string NotListed = ", so its silos are not listed. Run the command again when it is back";
 
     private static readonly TimeSpan ForwardingPatience = TimeSpan.FromSeconds(8);
+
+    public Task<OperatorReply> AllowBootstrapAsync(DatacenterId datacenter) => AnswerAsync(
+        datacenter, NotChanged, AllowBootstrapHereAsync, there => there.AllowBootstrapAsync(datacenter), Failed);
 
     public Task<ForgetSiloReply> ForgetSiloAsync(DatacenterId datacenter, string silo) => AnswerAsync(
         datacenter, StartSuccessor, () => retirement.ForgetAsync(silo), there => there.ForgetSiloAsync(datacenter, silo),
@@ -89,6 +92,13 @@ internal sealed class OperatorGrain(
             ? new(new Rejected(RejectionReason.UnknownKeyspace, $"this datacenter knows no keyspace '{keyspace}'"), null, [])
             : new(null, found, !found.IsChangingReplicas ? [] : [
                 .. (await replicaSets.ContinueAsync(found)).Select(static shard => new WaitingShard(shard.Key.Number, shard.Value))]);
+    }
+
+    // Any of the silos may get the ring's replica.
+    private async Task<OperatorReply> AllowBootstrapHereAsync()
+    {
+        var areMembers = await Task.WhenAll(topology.SilosOf(links.Local).Select(stores.AllowBootstrapAsync));
+        return new(null, HasChanged: !areMembers.Contains(true));
     }
 
     private async Task<KeyspaceDescriptor?> FindAsync(string keyspace) =>

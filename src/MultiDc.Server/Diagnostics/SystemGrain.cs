@@ -17,7 +17,7 @@ namespace MultiDc.Server.Diagnostics;
 /// <remarks>Every silo has an activation of its own, as with <see cref="PingGrain"/>.</remarks>
 [PreferLocalPlacement, GrainDirectory(SiloLocalGrainDirectory.Name), Immovable, Reentrant]
 internal sealed class SystemGrain(
-    IOptions<MultiDcOptions> options, IDatacenterLinks links, ISiloTopology topology, OpenPorts ports, IBackupIdentityStore backupIdentity,
+    IOptions<MultiDcOptions> options, IDatacenterLinks links, ISiloTopology topology, IBackupIdentityStore backupIdentity,
     SiloKeyCheck keys, HealthMonitor health, RingView ring) : Grain, ISystemGrain, IBackupIdentityGrain
 {
     public Task<string?> ReadBackupIdentityAsync() => backupIdentity.ReadAsync();
@@ -36,11 +36,22 @@ internal sealed class SystemGrain(
         Unsteady = [.. links.Datacenters.Where(health.IsUnsteady)],
         WithoutSilos = [.. links.Datacenters.Where(HasNoSilo)],
         RefusesForeignRestores = options.Value.RefuseForeignRestores,
-        Open = ports.Describe(),
+        Open = DescribeInsecure(),
         WithOtherKey = keys.WithOtherKey,
         Starvation = CpuPressure.OfProcess.DescribeStarvation(),
         Silos = [.. topology.SilosOf(links.Local).Select(static silo => silo.Security).OfType<SiloSecurity>()],
     });
+
+    private string? DescribeInsecure()
+    {
+        if (options.Value.Insecure)
+        {
+            return SecurityRules.DescribeInsecure(options.Value);
+        }
+
+        string[] others = [.. topology.SilosOf(links.Local).Where(static silo => silo.IsInsecure).Select(static silo => silo.Name)];
+        return others.Length > 0 ? $"MultiDc:Insecure is true on {string.Join(", ", others)}" : null;
+    }
 
     private bool HasNoSilo(DatacenterId datacenter) =>
         links.TryGetLink(datacenter, out var link) && link is SameClusterLink shared && !shared.MayHaveSilo();

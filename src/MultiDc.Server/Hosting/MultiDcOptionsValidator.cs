@@ -18,6 +18,7 @@ internal sealed class MultiDcOptionsValidator : IValidateOptions<MultiDcOptions>
                 .Select(static one => $"MultiDc:Datacenters:{one.Index}:Name is empty"))
             .Concat(options.Tls.Problems(options.Tls.DemandOfSilo(options.Datacenter), now))
             .Concat(Problems(options))
+            .Concat(SecurityRules.FindProblemsOfTls(options))
             .Select(static problem => $"MultiDc options: {problem}").ToArray();
         return problems.Length == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(problems);
     }

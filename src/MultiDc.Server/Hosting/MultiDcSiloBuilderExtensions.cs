@@ -31,12 +31,12 @@ public static class MultiDcSiloBuilderExtensions
     /// <remarks>
     /// <para>
     /// Prerequisites: an Orleans clustering provider other than <c>UseMultiDcClustering</c>. Outside development, set <c>Datacenter</c>,
-    /// <c>Datacenters</c> and <c>DataFolder</c>. With several datacenters, all silos also need the same
-    /// <see cref="MultiDcOptions.SiloKey"/>.
+    /// <c>Datacenters</c> and <c>DataFolder</c>. A silo that other machines can reach also needs TLS and the system's
+    /// <see cref="MultiDcOptions.SiloKey"/>, and waits for <c>multidc bootstrap</c> before it creates a new system.
     /// </para>
     /// <para>
-    /// Defaults: the silo uses the embedded store, and creates the keyspace <c>default</c> with 8 shards. TLS, permissions and backups are
-    /// off.
+    /// Defaults: the silo uses the embedded store, and creates the keyspace <c>default</c> with 8 shards. With TLS, it enforces
+    /// permissions. Backups are off.
     /// </para>
     /// </remarks>
     /// <exception cref="OptionsValidationException">The options are not valid. The exception lists all problems.</exception>
@@ -54,12 +54,12 @@ public static class MultiDcSiloBuilderExtensions
     /// <remarks>
     /// <para>
     /// Prerequisites: an Orleans clustering provider other than <c>UseMultiDcClustering</c>. Outside development, set <c>Datacenter</c>,
-    /// <c>Datacenters</c> and <c>DataFolder</c>. With several datacenters, all silos also need the same
-    /// <see cref="MultiDcOptions.SiloKey"/>.
+    /// <c>Datacenters</c> and <c>DataFolder</c>. A silo that other machines can reach also needs TLS and the system's
+    /// <see cref="MultiDcOptions.SiloKey"/>, and waits for <c>multidc bootstrap</c> before it creates a new system.
     /// </para>
     /// <para>
-    /// Defaults: the silo uses the embedded store, and creates the keyspace <c>default</c> with 8 shards. TLS, permissions and backups are
-    /// off.
+    /// Defaults: the silo uses the embedded store, and creates the keyspace <c>default</c> with 8 shards. With TLS, it enforces
+    /// permissions. Backups are off.
     /// </para>
     /// </remarks>
     /// <exception cref="OptionsValidationException">The options are not valid. The exception lists all problems.</exception>
@@ -73,6 +73,8 @@ public static class MultiDcSiloBuilderExtensions
     ///         options.ClusterId = "shop";
     ///         options.Datacenter = "east";
     ///         options.DataFolder = "/var/lib/shop/multidc";
+    ///         options.Tls.CaFile = "certs/ca.pem";
+    ///         options.Tls.CertificateFile = "certs/east.pem";
     ///         options.Datacenters.Add(new() { Name = "east", Gateways = { "10.1.0.5:30000" } });
     ///         options.Datacenters.Add(new() { Name = "west", Gateways = { "10.2.0.5:30000" } });
     ///         options.Datacenters.Add(new() { Name = "north", Gateways = { "10.3.0.5:30000" } });
@@ -92,6 +94,7 @@ public static class MultiDcSiloBuilderExtensions
             [SiloTopology.MinProtocolKey] = SiloProtocol.Minimum.ToString(CultureInfo.InvariantCulture),
             [SiloTopology.AccessKey] = options.Access.Mode.ToString(),
             [SiloTopology.TlsKey] = options.Tls.IsOn ? $"{options.Tls.Mode}" : SiloTopology.Off,
+            [SiloTopology.InsecureKey] = options.Insecure.ToString(),
         };
 
         // The application may set its ports after this call. Orleans copies the metadata later, in the next step of these options.

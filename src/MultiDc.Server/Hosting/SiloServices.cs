@@ -318,6 +318,9 @@ internal static class SiloServices
             FoundingRivals.NameOf(datacenter, self))
         {
             Lone = provider.GetRequiredService<LoneFounding>(),
+            Marker = provider.GetRequiredService<OpenPorts>().NetworkAddress is null
+                ? null
+                : new(provider.GetRequiredService<ReplicaRecords>(), options.DataFolder),
         };
     }
 
@@ -326,14 +329,21 @@ internal static class SiloServices
 
     // The service container has no asynchronous factories, so this opens the store synchronously. A program that wants to report plainly
     // why a folder cannot be used opens the store first, and registers it.
-    private static RocksDbReplicaStore EmbeddedStore(IServiceProvider provider, MultiDcOptions options) =>
-        string.IsNullOrWhiteSpace(options.DataFolder)
-        ? throw new OptionsValidationException(
-            "MultiDc", typeof(MultiDcOptions), ["MultiDc options: DataFolder is empty: name the folder of the silo's store"])
-        : RocksDbReplicaStore.OpenAsync(
+    private static RocksDbReplicaStore EmbeddedStore(IServiceProvider provider, MultiDcOptions options)
+    {
+        if (string.IsNullOrWhiteSpace(options.DataFolder))
+        {
+            throw new OptionsValidationException(
+                "MultiDc", typeof(MultiDcOptions), ["MultiDc options: DataFolder is empty: name the folder of the silo's store"]);
+        }
+
+        // A host creates its services, and so the store, before Orleans runs the validators.
+        provider.GetRequiredService<OpenPorts>().RequireSecurity();
+        return RocksDbReplicaStore.OpenAsync(
             options.Memory.SizeStore(new() { Folder = options.DataFolder, ClusterId = options.ClusterId })
                 .WithReserve(options.StoreReserveBytes),
             provider.GetRequiredService<TimeProvider>(),
             provider.GetService<IMeterFactory>(),
             provider.GetRequiredService<ILogger<RocksDbReplicaStore>>()).GetAwaiter().GetResult();
+    }
 }

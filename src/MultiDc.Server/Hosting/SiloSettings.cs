@@ -3,6 +3,7 @@ using Microsoft.Extensions.Options;
 using MultiDc.Client;
 using MultiDc.Client.Hosting;
 using MultiDc.Routing.Settings;
+using MultiDc.Server.Basics;
 
 namespace MultiDc.Server.Hosting;
 
@@ -40,6 +41,7 @@ internal sealed record SiloSettings(MultiDcOptions Options, MultiDcClientOptions
             options.Access.OrleansInterfaces.Remove(empty);
         }
 
+        SecurityRules.ApplyDefaults(options);
         Require([.. SiloSecuritySettings.FindIdle(configuration, options, isShared: true)]);
         if (options.Keyspaces.Count == 0)
         {
@@ -75,7 +77,8 @@ internal sealed record SiloSettings(MultiDcOptions Options, MultiDcClientOptions
             options.Backup.KeyFiles.Remove(empty);
         }
 
-        // The binder also writes defaults back. They would no longer follow a limit that is set later.
+        // The binder also writes defaults back. They would no longer follow TLS, or a limit that is set later.
+        options.Access.HasMode = !string.IsNullOrEmpty(section["Access:Mode"]);
         var sizes = options.Sizes;
         options.Sizes = new(
             sizes.LimitBytes,

@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Options;
-using MultiDc.Access;
+using MultiDc.Server.Basics;
 using MultiDc.Server.Diagnostics;
 using Orleans.Configuration;
 
@@ -30,10 +30,9 @@ internal sealed partial class SiloValidator(
             LogPaddedKey(logger);
         }
 
-        var own = endpoints.Value;
         if (settings.IsForDevelopment)
         {
-            RequireLoopback(own.AdvertisedIPAddress);
+            RequireLoopback(endpoints.Value.AdvertisedIPAddress);
             LogForDevelopment(logger, settings.Options.Datacenter, settings.Options.DataFolder);
         }
 
@@ -42,21 +41,15 @@ internal sealed partial class SiloValidator(
             LogIgnoredConnectionString(logger);
         }
 
-        RequireFree(own.SiloListeningEndpoint ?? new(own.AdvertisedIPAddress, own.SiloPort));
-        if (own.GatewayListeningEndpoint is not null || own.GatewayPort != 0)
+        ports.RequireSecurity();
+        if (settings.Options.Insecure)
         {
-            RequireFree(own.GatewayListeningEndpoint ?? new(own.AdvertisedIPAddress, own.GatewayPort));
+            LogInsecure(logger, SecurityRules.DescribeInsecure(settings.Options));
         }
 
-        if (ports.Describe() is { } reason)
+        foreach (var endpoint in ports.Endpoints)
         {
-            if (settings.Options.Access.Mode is not AccessMode.Off and var mode)
-            {
-                throw new OptionsValidationException("MultiDc", typeof(MultiDcOptions), [
-                    $"MultiDc options: Access:Mode {mode} needs TLS, or tickets could be read on the network: {reason}"]);
-            }
-
-            LogOpen(logger, reason);
+            RequireFree(endpoint);
         }
 
         var datacenter = settings.Options.Datacenters.First(datacenter => datacenter.Name == settings.Options.Datacenter);
@@ -106,8 +99,8 @@ internal sealed partial class SiloValidator(
         + "characters are part of the key, so they must be the same on all silos")]
     private static partial void LogPaddedKey(ILogger logger);
 
-    [LoggerMessage(1130, LogLevel.Warning, "This silo is open: {Reason}. See docs/operate/security.md")]
-    private static partial void LogOpen(ILogger logger, string reason);
+    [LoggerMessage(1130, LogLevel.Warning, "This silo is insecure: {Reason}. See docs/operate/security.md")]
+    private static partial void LogInsecure(ILogger logger, string reason);
 
     [LoggerMessage(
         1126, LogLevel.Warning,

@@ -77,6 +77,12 @@ internal sealed class ReplicaRecords(IReplicaStore store)
     /// <summary>True if <see cref="SetRingSeenAsync"/> was ever called for this store.</summary>
     public async ValueTask<bool> HasSeenRingAsync() => await store.GetRecordAsync("ring-seen") is not null;
 
+    /// <summary>Records that an operator lets this store found a new system.</summary>
+    public async ValueTask SetBootstrapAllowedAsync() => await store.AddRecordAsync("bootstrap-allowed", ReadOnlyMemory<byte>.Empty);
+
+    /// <summary>True if <see cref="SetBootstrapAllowedAsync"/> was ever called for this store.</summary>
+    public async ValueTask<bool> IsBootstrapAllowedAsync() => await store.GetRecordAsync("bootstrap-allowed") is not null;
+
     /// <summary>
     /// The descriptor of the ring's shard on which this store has agreed with another. One of them may have founded the shard with it. Null
     /// if there was no agreement.

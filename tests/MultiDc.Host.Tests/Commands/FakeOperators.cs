@@ -52,6 +52,8 @@ internal sealed class FakeOperators : IDatacenterLinks
 
         public Task<ImmutableArray<SiloUsage>> GetUsageAsync() => Task.FromResult<ImmutableArray<SiloUsage>>([.. all.Usages[Datacenter]]);
 
+        public Task<OperatorReply> AllowBootstrapAsync(DatacenterId datacenter) => AnswerAsync<OperatorReply>($"bootstrap {datacenter}");
+
         public Task<ForgetSiloReply> ForgetSiloAsync(DatacenterId datacenter, string silo) =>
             AnswerAsync<ForgetSiloReply>($"forget {datacenter}/{silo}");
 

@@ -99,7 +99,6 @@ public sealed class ConsulFaceTests : IDisposable
     }
 
     [Theory]
-    [InlineData("Address=0.0.0.0:0", "other machines can reach ConsulApi:Address 0.0.0.0:0")]
     [InlineData("Address=here", "ConsulApi:Address 'here' is not an address with a port")]
     [InlineData("Keyspace=Consul", "ConsulApi:Keyspace 'Consul' cannot be")]
     [InlineData("Keyspace=default", "ConsulApi:Keyspace 'default' must have one shard")]

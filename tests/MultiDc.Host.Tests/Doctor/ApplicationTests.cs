@@ -36,7 +36,6 @@ public sealed class ApplicationTests
             (With(Shop with { View = ViewOf(Global, GlobalSettings.Default with { Drained = ["eu"] }) }), true),
         ["No silo writes backups"] = (Ready with { Backups = null }, true),
         ["has the default name"] = (WithSystems(Ready, static one => one with { ClusterId = "multidc" }), false),
-        ["not enforced on"] = (WithSystems(Ready, static one => one with { Silos = [new("silo", "Off", "Off")] }), false),
         ["another system's backup"] = (WithSystems(Ready, static one => one with { RefusesForeignRestores = false }), false),
         ["not required to survive"] = (Ready with { Ring = new(new(3), [], [Orders with { Survives = null }]) }, false),
     };

@@ -137,8 +137,8 @@ public sealed partial class ExaminationTests
             Healthy.WithSilo("north/silo-1", static one => one with { CertificateEnd = Now.AddDays(20) })
                 with { AuthorityEnd = Now.AddDays(3000) },
             "Warning certificates", "The certificate of north/silo-1, or its CA, expires on", "multidc certs silo north"),
-        ["open addresses"] = (Healthy.WithDatacenter(West, static one => one with { System = one.System! with { Open = "TLS is off" } }),
-            "Warning access", "Unauthenticated clients can use west: TLS is off", "docs/operate/security.md"),
+        ["insecure silos"] = (Healthy.WithDatacenter(West, static one => one with { System = one.System! with { Open = "TLS is off" } }),
+            "Warning access", "Silos in west are insecure: TLS is off", "docs/operate/security.md"),
         ["unequal rights"] = (
             Healthy.WithDatacenter(West, static one => one with
             {
@@ -252,12 +252,14 @@ public sealed partial class ExaminationTests
         {
             Silos = [.. Healthy.Silos.Select(static one => one with { Usage = one.Usage with { Machine = "laptop" } })],
         };
-        local = local.WithDatacenter(East, static one => one with { System = one.System! with { Open = "TLS is off" } });
         var diagnosis = Examination.Of(local);
         Assert.Equal(
-            "All silos run on one machine, and accept connections without TLS. This is suitable only for development",
+            "All silos run on one machine. This is suitable only for development",
             Assert.Single(diagnosis.Findings).Text);
         Assert.False(diagnosis.IsBad);
+
+        var insecure = local.WithDatacenter(East, static one => one with { System = one.System! with { Open = "TLS is off" } });
+        Assert.Equal(["access", "machines"], Examination.Of(insecure).Findings.Select(static one => one.Check));
 
         // Also while a datacenter is down.
         Assert.Equal(["survival", "machines"], Examination.Of(local.Without(North)).Findings.Select(static one => one.Check));

@@ -39,6 +39,7 @@ public sealed class EveryCommandTests
         new("whoami", Says: "admin"),
         new("status", Says: "not safe"),
         new("doctor", 8, "dc3"),
+        new("bootstrap", Says: "the system exists"),
         new("keyspace create consul --shards 1", Says: "its replicas there will catch up"),
         new("services"),
         new("keyspace create flags --registers"),

@@ -20,10 +20,10 @@ public sealed class StartWaitTests : IDisposable
     [Theory]
     [InlineData("waiting for PostgreSQL (Silo:Postgres): ", "Silo:Store=Postgres", "Silo:Postgres=Host=/none;Username=x;Password=hush")]
     [InlineData("waiting for the address 192.0.2.1 (Silo:Address), which this machine does not have", "Silo:Address=192.0.2.1")]
-    [InlineData("waiting for the address 192.0.2.1 (Web:Address)", "Web:Address=192.0.2.1:0", "Web:Open=true")]
+    [InlineData("waiting for the address 192.0.2.1 (Web:Address)", "Web:Address=192.0.2.1:0")]
     public async Task What_may_still_come_is_waited_for_until_the_operator_gives_up(string line, params string[] settings)
     {
-        await using var silo = RunningSilo.Begin(folder.Path, Settings(settings));
+        await using var silo = RunningSilo.Begin(folder.Path, [.. Settings(settings), "--insecure"]);
         await silo.SaysAsync(line);
         Assert.Equal(130, await silo.StopAsync());
         Assert.DoesNotContain("hush", silo.Out + silo.Error, StringComparison.Ordinal);
@@ -36,7 +36,8 @@ public sealed class StartWaitTests : IDisposable
         Assert.Equal(0, (await new CommandRun(new()).RunAsync("certs", "init", "dc1", "--folder", certs)).ExitCode);
         var clock = new UnsetClock();
         await using var silo = RunningSilo.Begin(folder.Path, clock, Settings(
-            $"MultiDc:Tls:CaFile={Path.Combine(certs, "ca.pem")}", $"MultiDc:Tls:CertificateFile={Path.Combine(certs, "dc1.pem")}"));
+            $"MultiDc:Tls:CaFile={Path.Combine(certs, "ca.pem")}", $"MultiDc:Tls:CertificateFile={Path.Combine(certs, "dc1.pem")}",
+            "MultiDc:Insecure=true"));
         await silo.SaysAsync("waiting for the clock: the certificate in ");
         clock.Set();
         await silo.SaysAsync("serves on gateway");

@@ -19,7 +19,9 @@ public sealed class TranslatedAddressTests : IDisposable
     public async Task A_silo_answers_wherever_it_listens(string address, string listenAddress, string dialed)
     {
         var ports = FreePorts.Find();
-        await using var silo = await StartAsync(ports, $"Silo:Address={address}", $"Silo:ListenAddress={listenAddress}");
+        await using var silo = await StartAsync(
+            ports, $"Silo:Address={address}", $"Silo:ListenAddress={listenAddress}", "MultiDc:Insecure=true");
+        await RealCommand.RunAsync(folder.Path, "bootstrap", "--gateway", $"{dialed}:{ports.Gateway}", "--timeout", "60");
         await AddAsync($"{dialed}:{ports.Gateway}");
     }
 
@@ -95,7 +97,7 @@ public sealed class TranslatedAddressTests : IDisposable
     public async Task A_port_that_looks_like_the_end_of_an_IPv6_address_gets_a_hint()
     {
         await using var silo = RunningSilo.Begin(
-            folder.Path, RunningSilo.Settings(FreePorts.Find(), folder.New(), "Dns:Address=2001:db8::5:8600"));
+            folder.Path, RunningSilo.Settings(FreePorts.Find(), folder.New(), "Dns:Address=2001:db8::5:8600", "MultiDc:Insecure=true"));
         await silo.SaysAsync("does not have");
         await silo.StopAsync();
         Assert.Contains("[2001:db8::5]:8600", silo.Out);
@@ -104,7 +106,7 @@ public sealed class TranslatedAddressTests : IDisposable
     [Fact]
     public async Task Without_IPv6_its_wildcard_means_all_IPv4_addresses()
     {
-        var settings = RunningSilo.Settings(FreePorts.Find(), folder.New(), "Dns:Address=[::]:0");
+        var settings = RunningSilo.Settings(FreePorts.Find(), folder.New(), "Dns:Address=[::]:0", "MultiDc:Insecure=true");
         await using var silo = new TestProcess(TestProcess.Dotnet, [RealCommand.Assembly, "run", .. settings])
         {
             Folder = folder.Path,

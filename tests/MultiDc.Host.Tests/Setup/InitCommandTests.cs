@@ -48,8 +48,9 @@ public sealed class InitCommandTests : IDisposable
         string[] order =
         [
             "init.json", "certs/ca.pem", "certs/ca-key.pem", "certs/east.pem", "certs/west.pem", "certs/north.pem", "certs/admin.pem",
-            "certs/silo.key", "east/ca.pem", "east/silo.pem", "east/appsettings.json", "west/ca.pem", "west/silo.pem",
-            "west/appsettings.json", "north/ca.pem", "north/silo.pem", "north/appsettings.json", "admin.json",
+            "certs/silo.key", "east/ca.pem", "east/silo.pem", "east/data/BOOTSTRAP", "east/appsettings.json", "west/ca.pem",
+            "west/silo.pem", "west/data/BOOTSTRAP", "west/appsettings.json", "north/ca.pem", "north/silo.pem", "north/data/BOOTSTRAP",
+            "north/appsettings.json", "admin.json",
         ];
         await InitAsync();
         Assert.Equal(order.Order(StringComparer.Ordinal), Files().Keys);
@@ -70,9 +71,21 @@ public sealed class InitCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Secrets_that_were_moved_away_are_not_created_again()
+    public async Task Other_users_can_open_none_of_its_folders()
     {
         await InitAsync();
+
+        Assert.All(Directory.GetDirectories(Root, "*", SearchOption.AllDirectories).Append(Root), static path => Assert.True(
+            OperatingSystem.IsWindows()
+            || File.GetUnixFileMode(path) == (UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute),
+            path));
+    }
+
+    [Fact]
+    public async Task Secrets_that_were_moved_away_and_used_markers_are_not_created_again()
+    {
+        await InitAsync();
+        File.Delete(Path.Combine(Root, "east", "data", "BOOTSTRAP"));
         Directory.Delete(Path.Combine(Root, "certs"), recursive: true);
         var before = Files();
 

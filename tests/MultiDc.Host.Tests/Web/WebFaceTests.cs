@@ -143,17 +143,6 @@ public sealed class WebFaceTests : IDisposable
     }
 
     [Fact]
-    public async Task An_address_that_others_reach_is_refused_unless_it_is_open()
-    {
-        var (exitCode, _, error) =
-            await RunningSilo.FailAsync(folder.Path, [.. RunningSilo.Settings(FreePorts.Find(), Data), "--web", "0.0.0.0:0"]);
-        Assert.Equal(78, exitCode);
-        Assert.Contains(
-            "other machines can reach Web:Address 0.0.0.0:0, and visitors would not have to authenticate", error, StringComparison.Ordinal);
-        Assert.False(Directory.Exists(Data));
-    }
-
-    [Fact]
     public async Task A_port_in_use_is_69()
     {
         using var other = new System.Net.Sockets.TcpListener(IPAddress.Loopback, 0);

@@ -86,6 +86,7 @@ public sealed class AccessMatrixTests(AccessCluster shared, ITestOutputHelper ou
         ["IOperatorGrain.DropKeyspaceAsync"] = (Need.AdminOfKeyspace, static _ => [Keyspace, 12345ul]),
         ["IOperatorGrain.RestoreKeyspaceAsync"] = (Need.AdminOfKeyspace, static _ => [Keyspace, 12345ul]),
         ["IOperatorGrain.EraseKeyspaceAsync"] = (Need.AdminOfKeyspace, static _ => [Keyspace, 12345ul]),
+        ["IOperatorGrain.AllowBootstrapAsync"] = (Need.AdminOfSystem, static _ => [Dc1]),
         ["IOperatorGrain.ForgetSiloAsync"] = (Need.AdminOfSystem, static _ => [Dc1, "nobody"]),
         ["IOperatorGrain.MoveReplicaAsync"] = (Need.AdminOfSystem, static _ => ["nothing", "nobody"]),
         ["IOperatorGrain.DrainSiloAsync"] = (Need.AdminOfSystem, static _ => [Dc1, "nobody", true]),

@@ -129,7 +129,11 @@ public sealed class ConnectingPageTests(ConnectingPageTests.TwoSystems systems) 
         {
             silent.Bind(new IPEndPoint(IPAddress.Loopback, 0));
             var shop = Add("shop", "dc1", static _ => { });
-            var archive = Add("archive", "vault", options => certificates.Configure(options.Tls, certificates.OfSilos("vault")));
+            var archive = Add("archive", "vault", options =>
+            {
+                certificates.Configure(options.Tls, certificates.OfSilos("vault"));
+                options.Insecure = true;
+            });
             settings = Markdown.Blocks(Repository.Read("docs/develop/connecting.md"), "json")[0]
                 .Replace("east.example:30000", shop).Replace("west.example:30000", $"{silent.LocalEndPoint}")
                 .Replace("vault.example:30000", $"{archive};Timeout=60")

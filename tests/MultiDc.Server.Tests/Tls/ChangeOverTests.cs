@@ -48,7 +48,11 @@ public sealed class ChangeOverTests(ITestOutputHelper output) : IDisposable
         {
             SilosPerDatacenter = 1,
             ShardCount = 2,
-            ConfigureSiloOptions = options => certificates.Configure(options.Tls, certificates.OfSilos(options.Datacenter)),
+            ConfigureSiloOptions = options =>
+            {
+                certificates.Configure(options.Tls, certificates.OfSilos(options.Datacenter));
+                options.Insecure = true;
+            },
             ConfigureClient = options => certificates.Configure(options.Tls, certificates.OfClient(options.Datacenter + "-client")),
         });
         await using var client = Connect(cluster);
@@ -103,6 +107,7 @@ public sealed class ChangeOverTests(ITestOutputHelper output) : IDisposable
                 {
                     certificates.Configure(options.Tls, certificates.OfSilos(options.Datacenter));
                     options.Tls.Mode = mode;
+                    options.Insecure = true;
                 }
             };
             await silo.StopAsync();

@@ -195,6 +195,7 @@ public sealed class LinkProbeTests(LinkProbeTests.ProbedCluster shared) : IClass
             ConfigureSiloOptions = options =>
             {
                 Certificates.Configure(options.Tls, Certificates.OfSilos(options.Datacenter));
+                options.Insecure = true;
                 if (options.Datacenter == options.Datacenters[0].Name)
                 {
                     options.Tls.CaFile = folder.File("ca.pem", File.ReadAllText(Certificates.CaFile));

@@ -155,7 +155,11 @@ public sealed class RefusedConnectionTests(RefusedConnectionTests.OneSilo shared
             Datacenters = ["dc1"],
             SilosPerDatacenter = 1,
             ShardCount = 1,
-            ConfigureSiloOptions = options => Own.Configure(options.Tls, Own.OfSilos("dc1")),
+            ConfigureSiloOptions = options =>
+            {
+                Own.Configure(options.Tls, Own.OfSilos("dc1"));
+                options.Insecure = true;
+            },
             ConfigureClient = options => Own.Configure(options.Tls, Own.OfClient("ann")),
 
             // The silo reads certificates by a clock that tests can set.

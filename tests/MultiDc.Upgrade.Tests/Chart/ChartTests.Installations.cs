@@ -46,7 +46,7 @@ public sealed partial class ChartTests
     public async Task A_setting_replaces_that_of_the_chart_in_any_spelling(string setting, string mode)
     {
         var file = plane.PathOf("settings.yaml");
-        await File.WriteAllTextAsync(file, $"settings: {{ Web: {{ Open: true }}, MultiDc: {{ {setting} }} }}");
+        await File.WriteAllTextAsync(file, $"settings: {{ MultiDc: {{ Insecure: true, {setting} }} }}");
         var pod = (await RenderAsync<V1StatefulSet>("silos", "", "--values", file))[0].Spec.Template;
         var settings = JsonNode.Parse(pod.Metadata.Annotations["multidc/settings"])!["MultiDc"]!.AsObject();
         var access = Assert.Single(settings, static one => one.Key.StartsWith("access", StringComparison.OrdinalIgnoreCase));
@@ -70,6 +70,26 @@ public sealed partial class ChartTests
         Assert.Contains("multidc:7", rendered);
         Assert.Contains("RefuseForeignRestores", rendered);
         Assert.Contains(option == "--zones" ? "\"topology.kubernetes.io/zone\":\"c\"" : "west.example.com:30000", rendered);
+    }
+
+    [Fact]
+    public async Task Only_the_first_install_bootstraps_the_system()
+    {
+        const string Space = "bootstrap";
+        Assert.DoesNotContain("kind: Job", await HelmAsync(Space, "template", ""));
+        await plane.InstallAsync(Space, plane.ZoneValues);
+
+        // An upgrade may be what corrects a failed install.
+        await HelmAsync(Space, "upgrade", "image.tag=second");
+        var pods = await Until.SeenAsync(
+            () => plane.Api.CoreV1.ListNamespacedPodAsync(Space, labelSelector: "job-name=multidc-bootstrap-2"),
+            static found => found.Items.Count > 0);
+        Assert.Equal("bootstrap", pods.Items[0].Spec.Containers[0].Args[0]);
+        await plane.ReportAsync(pods.Items[0], "Succeeded", isReady: false);
+        await plane.RunAsync("kubectl", "wait", "job/multidc-bootstrap-2", "--for", "condition=complete", "--namespace", Space);
+
+        await HelmAsync(Space, "upgrade", "image.tag=third");
+        Assert.Empty((await plane.Api.BatchV1.ListNamespacedJobAsync(Space)).Items);
     }
 
     [Fact]

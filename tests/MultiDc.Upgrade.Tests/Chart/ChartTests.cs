@@ -131,8 +131,12 @@ public sealed partial class ChartTests(ControlPlane plane) : IClassFixture<Contr
     [InlineData("monitoring.alerts=alerts.yml", "monitoring.alerts")]
     [InlineData("settings.Silo.gatewayPort=1", "settings.Silo.gatewayPort")]
     [InlineData("settings.MultiDc.Access.Mode=Off,settings.MultiDc.access.mode=Report", "settings.MultiDc.Access.Mode is set twice")]
-    [InlineData("settings.MultiDc.Access.Mode=false", "set settings.Web.Open")]
-    [InlineData("settings.MultiDc.Access.Mode=Report,settings.Web.Open=true,consul.enabled=true", "consul.enabled needs Enforce")]
+    [InlineData("settings.MultiDc.Access.Mode=false", "set settings.MultiDc.Insecure")]
+    [InlineData("settings.MultiDc.tls.mode=Dial", "set settings.MultiDc.Insecure")]
+    [InlineData("settings.MultiDc.Access.Mode=Report,settings.MultiDc.Insecure=true,consul.enabled=true", "consul.enabled needs Enforce")]
+    [InlineData("settings.Silo.Postgres=Host=db;Password=hush", "settings.Silo.Postgres contains a password")]
+    [InlineData("settings.MultiDc.Backup.To=s3://user:hush@backups/shop", "settings.MultiDc.Backup contains a password")]
+    [InlineData("backup.to=azure://backups/shop?sv=1&sig=hush", "backup.to contains credentials")]
     [InlineData("trustBundle.configMap=a,trustBundle.secret=b", "trustBundle.configMap and trustBundle.secret")]
     public async Task A_wrong_value_is_refused_by_name(string values, string name)
     {
@@ -140,6 +144,7 @@ public sealed partial class ChartTests(ControlPlane plane) : IClassFixture<Contr
             .RunAsync();
         Assert.Equal(1, result.ExitCode);
         Assert.Contains(name, result.Error);
+        Assert.DoesNotContain("hush", result.Error);
     }
 
     private Task<V1Pod[]> ScheduledAsync(string space, int count) => Until.SeenAsync(

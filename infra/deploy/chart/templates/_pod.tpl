@@ -1,4 +1,4 @@
-{{/* What the silos and the test have in common. */}}
+{{/* What the silos, the test and the bootstrap Job have in common. */}}
 {{- define "multidc.pod" -}}
 automountServiceAccountToken: false
 {{- with .Values.serviceAccountName }}

@@ -56,10 +56,11 @@ chart also sets or reads get the chart's spelling.
 {{- $known := dict
   "MultiDc" (dict
     "Keyspaces" dict
+    "Insecure" dict
     "Access" (dict "Mode" dict "Administrators" dict)
-    "Tls" (dict "CaFile" dict "CertificateFile" dict "KeyFile" dict "ServerName" dict)
+    "Tls" (dict "Mode" dict "CaFile" dict "CertificateFile" dict "KeyFile" dict "ServerName" dict)
     "Backup" (dict "To" dict "KeyFiles" dict "CredentialsFile" dict))
-  "Web" (dict "Open" dict "CertificateFile" dict "KeyFile" dict)
+  "Web" (dict "CertificateFile" dict "KeyFile" dict)
   "ConsulApi" (dict "CertificateFile" dict "KeyFile" dict)
   "Dns" (dict "User" dict "Domain" dict) -}}
 {{- $settings := dict -}}

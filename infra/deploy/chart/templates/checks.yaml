@@ -70,14 +70,30 @@
   {{- end -}}
 {{- end -}}
 
-{{- /* A silo refuses to serve these ports to the network without permissions. */ -}}
-{{- $settings := include "multidc.userSettings" . | fromJson -}}
-{{- $mode := dig "MultiDc" "Access" "Mode" "Enforce" $settings | toString -}}
-{{- if has (lower $mode) (list "off" "report") -}}
-  {{- if .Values.consul.enabled -}}
-    {{- fail (printf "settings.MultiDc.Access.Mode is %s, but consul.enabled needs Enforce" $mode) -}}
+{{- /* Settings appear in the pods' annotations, which everybody who may list pods can read. The message must not have the value. */ -}}
+{{- $secret := `(?i)\b(\w*password|pwd|psw|accountkey|\w*signature|sig)\s*=|(password|secret|silokey)":|://[^/"@]*:[^/"@]*@` -}}
+{{- range $section, $settings := .Values.settings -}}
+  {{- range $key, $value := $settings -}}
+    {{- if regexMatch $secret (toRawJson (dict $key $value)) -}}
+      {{- fail (printf "settings.%s.%s contains a password. Put it into a secret, and name that in settingsSecret" $section $key) -}}
+    {{- end -}}
   {{- end -}}
-  {{- if ne (dig "Web" "Open" false $settings | toString | lower) "true" -}}
-    {{- fail (printf "settings.MultiDc.Access.Mode is %s, which opens the console to all. To allow that, set settings.Web.Open" $mode) -}}
+{{- end -}}
+{{- if regexMatch $secret (toString .Values.backup.to) -}}
+  {{- fail "backup.to contains credentials. Put them into the key \"credentials\" of backup.existingSecret" -}}
+{{- end -}}
+
+{{- /* A silo refuses to start with these modes. */ -}}
+{{- $settings := include "multidc.userSettings" . | fromJson -}}
+{{- $isInsecure := eq (dig "MultiDc" "Insecure" false $settings | toString | lower) "true" -}}
+{{- range $section, $modes := dict "Access" (list "off" "report") "Tls" (list "accept" "dial") -}}
+  {{- $mode := dig "MultiDc" $section "Mode" "" $settings | toString -}}
+  {{- if has (lower $mode) $modes -}}
+    {{- if $.Values.consul.enabled -}}
+      {{- fail (printf "settings.MultiDc.%s.Mode is %s, but consul.enabled needs Enforce" $section $mode) -}}
+    {{- end -}}
+    {{- if not $isInsecure -}}
+      {{- fail (printf "settings.MultiDc.%s.Mode is %s, which is not safe. To allow it, set settings.MultiDc.Insecure" $section $mode) -}}
+    {{- end -}}
   {{- end -}}
 {{- end -}}

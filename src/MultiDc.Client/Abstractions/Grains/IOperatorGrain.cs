@@ -9,6 +9,13 @@ namespace MultiDc.Grains;
 internal interface IOperatorGrain : IGrainWithStringKey
 {
     /// <summary>
+    /// Lets the running silos of a datacenter take part in founding a new system. <see cref="OperatorReply.HasChanged"/> is false once they
+    /// belong to one. It is safe to repeat the call.
+    /// </summary>
+    [Alias("AllowBootstrap")]
+    Task<OperatorReply> AllowBootstrapAsync(DatacenterId datacenter);
+
+    /// <summary>
     /// Permanently retires the store of a silo that is dead and never comes back. The other silos of its datacenter take its replicas over.
     /// Nothing is written if that is not possible now. It is safe to repeat the call.
     /// </summary>

@@ -26,7 +26,7 @@ internal sealed record SystemDescription(
     [property: Id(1)] ImmutableArray<DatacenterId> Datacenters,
     [property: Id(2)] ImmutableArray<DatacenterId> Reached)
 {
-    /// <summary>Why strangers on the network can use the silo. Null if they cannot.</summary>
+    /// <summary>How the datacenter is insecure. Null if none of its silos has <c>MultiDc:Insecure</c>.</summary>
     [Id(3)]
     public string? Open { get; init; }
 

@@ -11,7 +11,7 @@ internal sealed class CertificateFolder(string path, TimeProvider time)
 {
     private const string AuthorityFile = "ca.pem";
     private const string AuthorityKeyFile = "ca-key.pem";
-    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+    private const UnixFileMode OwnerOnly = PrivateFile.OwnerOnly;
     private const UnixFileMode Everybody = OwnerOnly | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
     private static readonly TimeSpan AuthorityLifetime = TimeSpan.FromDays(10 * 365);
 
@@ -137,15 +137,10 @@ internal sealed class CertificateFolder(string path, TimeProvider time)
         var unfinished = At($".{file}.new");
         try
         {
-            Directory.CreateDirectory(path);
+            PrivateFolder.Create(path);
             File.Delete(unfinished);
             var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
-            if (!OperatingSystem.IsWindows())
-            {
-                options.UnixCreateMode = mode;
-            }
-
-            using (var writer = new StreamWriter(unfinished, options))
+            using (var writer = new StreamWriter(PrivateFile.Open(unfinished, options, mode)))
             {
                 writer.Write(text);
             }

@@ -58,7 +58,7 @@ internal static class StatusCommand
 }
 
 /// <summary>How the system is protected, as far as its datacenters say so.</summary>
-/// <param name="Open">The datacenters that strangers can use.</param>
+/// <param name="Open">The datacenters that are insecure.</param>
 /// <param name="Silos">How each silo protects it.</param>
 internal sealed record SystemSecurity(IReadOnlyList<OpenDatacenter> Open, IReadOnlyList<SiloSecurity> Silos)
 {
@@ -66,7 +66,7 @@ internal sealed record SystemSecurity(IReadOnlyList<OpenDatacenter> Open, IReadO
     public static SystemSecurity Unknown { get; } = new([], []);
 }
 
-/// <summary>A datacenter that strangers can use.</summary>
+/// <summary>A datacenter that is insecure.</summary>
 /// <param name="Datacenter">The datacenter.</param>
-/// <param name="Reason">Why they can.</param>
+/// <param name="Reason">What it lacks.</param>
 internal sealed record OpenDatacenter(DatacenterId Datacenter, string Reason);

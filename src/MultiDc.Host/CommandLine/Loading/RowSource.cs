@@ -69,8 +69,7 @@ internal sealed class RowSource : IDisposable
         }
 
         // Without a name it is gone with this process, however that ends.
-        options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        var file = new FileStream(path, options);
+        var file = PrivateFile.Open(path, options);
         File.Delete(path);
         return file;
     }

@@ -182,7 +182,7 @@ internal sealed class PlainResultWriter(TextWriter output, TextWriter error, boo
 
         foreach (var (datacenter, reason) in security.Open)
         {
-            output.WriteLine($"datacenter {datacenter} is open: {reason}");
+            output.WriteLine($"datacenter {datacenter} is insecure: {reason}");
         }
 
         WriteDifference("Access:Mode", security.Silos, static silo => silo.Access);

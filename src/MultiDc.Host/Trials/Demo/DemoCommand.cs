@@ -127,7 +127,7 @@ internal static class DemoCommand
                     ExitCode.DataFolderUnusable, $"{folder} is not empty: the demo needs a new or empty folder");
             }
 
-            Directory.CreateDirectory(folder);
+            PrivateFolder.Create(folder);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
@@ -139,7 +139,7 @@ internal static class DemoCommand
     {
         try
         {
-            return File.Create(file);
+            return PrivateFile.Create(file);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {

@@ -16,7 +16,7 @@ internal static class HistoryFile
 
     public static void Write(string file, IEnumerable<Operation> history)
     {
-        using var stream = File.Create(file);
+        using var stream = PrivateFile.Create(file);
         Write(stream, history);
     }
 

@@ -52,7 +52,7 @@ internal sealed class SiloLauncher : IDisposable
             var ofSilo = DescribeSilo(silo, ofClients["MultiDc"]!.DeepClone(), keyspaces, shards);
             adjust?.Invoke(silo, ofSilo);
             adjustClient?.Invoke(ofClients);
-            Directory.CreateDirectory(silo.Folder);
+            PrivateFolder.Create(silo.Folder);
             File.WriteAllText(silo.ConfigurationFile, ofSilo.ToString());
             File.WriteAllText(ClientConfigurationOf(silo.Datacenter), ofClients.ToString());
         }

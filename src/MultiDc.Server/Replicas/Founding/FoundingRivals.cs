@@ -42,6 +42,9 @@ internal sealed class FoundingRivals(Func<Task<IReadOnlyList<Rival>>> find, Func
     /// <summary>Knows of rivals in datacenters that the configuration does not list. Null: there can be none.</summary>
     public LoneFounding? Lone { get; init; }
 
+    /// <summary>What the silo needs to found the shard. Null if it needs nothing, because only this machine can reach it.</summary>
+    public BootstrapMarker? Marker { get; init; }
+
     /// <summary>True while this silo is about to found the shard, or has founded it.</summary>
     public bool IsStanding => isStanding;
 

@@ -21,6 +21,7 @@ namespace MultiDc.Server.Replicas.Founding;
 /// The ring's own shard has no register yet. Before one of its replicas is founded, it introduces its store to all the others, each of
 /// which permanently remembers the first store that it hears of (<see cref="Introductions"/>). So a wiped or different store is refused.
 /// A store that has seen a ring founds nothing, unless it had begun before. If the shard has only one replica, it founds nothing even then.
+/// Empty stores can also confirm each other, so a silo on a network needs the <see cref="BootstrapMarker"/> as well.
 /// Where <see cref="FoundingRule"/> says so, a keyspace's replica also introduces itself, to a majority of <em>the others</em>. Any two
 /// such majorities have a member in common, which remembers only one store.
 /// </para>
@@ -41,7 +42,7 @@ internal sealed partial class ReplicaFounder(
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
 
-    private string? toldRival;
+    private string? toldReason;
 
     /// <summary>
     /// Waits for the replica's turn to be founded. Dispose of the result to end the turn. Null if it needs none: it is already founded, or
@@ -281,12 +282,7 @@ internal sealed partial class ReplicaFounder(
         var isListening = isOnlyOne && rivals?.Lone?.IsListening() == true;
         if (isOnlyOne && rivals is not null && (await rivals.FindAsync() ?? rivals.Lone?.Objection) is { } rival)
         {
-            if (toldRival != rival)
-            {
-                toldRival = rival;
-                LogWaiting(logger, replica, rival);
-            }
-
+            TellOnce(replica, rival);
             var wait = new NotYet(rival) { NeedsAnotherSilo = true };
 
             // If the shard has other replicas, they can replace one whose disk was lost.
@@ -299,6 +295,12 @@ internal sealed partial class ReplicaFounder(
         }
 
         var notFounded = await introductions.IntroduceAsync(replica, found);
+        if (notFounded is null && replica.Shard == ShardId.Ring && rivals?.Marker is { } marker && !await marker.IsPresentAsync())
+        {
+            TellOnce(replica, BootstrapMarker.Missing);
+            return new NotYet(BootstrapMarker.Missing);
+        }
+
         if (notFounded is not Refused { IsMisconfigured: false } refused || replica.Shard != ShardId.Ring)
         {
             return notFounded;
@@ -312,6 +314,15 @@ internal sealed partial class ReplicaFounder(
         }
 
         return notReplaced;
+    }
+
+    private void TellOnce(ReplicaAddress replica, string reason)
+    {
+        if (toldReason != reason)
+        {
+            toldReason = reason;
+            LogWaiting(logger, replica, reason);
+        }
     }
 
     // The ring's own shard contains the register. If it answers, the shard exists, and need not be founded.

@@ -34,6 +34,10 @@ internal interface IReplicaHomeService : IGrainService
     [Alias("GiveUpRival")]
     Task<bool> GiveUpRivalAsync(string silo);
 
+    /// <summary>Writes the <see cref="BootstrapMarker"/>. Returns true if the silo belongs to a system already.</summary>
+    [Alias("AllowBootstrap")]
+    Task<bool> AllowBootstrapAsync();
+
     /// <summary>Returns the newest ring that the silo has seen, also before it was restarted. Null if it has seen none.</summary>
     [Alias("GetRing")]
     Task<RingSnapshot?> GetRingAsync();

@@ -35,6 +35,13 @@ internal sealed class ReplicaHomeService(
     public async Task<bool> GiveUpRivalAsync(string silo) =>
         !await records.HasSeenRingAsync() && rivals.GiveUp(FoundingRivals.NameOf(links.Local, silo));
 
+    // A silo that has seen the ring needs the marker too, if the other datacenters had theirs first.
+    public async Task<bool> AllowBootstrapAsync()
+    {
+        await records.SetBootstrapAllowedAsync();
+        return await records.HasSeenRingAsync();
+    }
+
     public async Task<RingSnapshot?> GetRingAsync() =>
         RingMender.FindNewest([policies.Ring, await policies.GetStoredAsync() is { } last ? last with { KnowsDropped = false } : null]);
 
@@ -181,6 +188,11 @@ internal sealed partial class ReplicaHomeClient(IServiceProvider services, TimeP
     /// <exception cref="Exception">The silo does not answer.</exception>
     public Task<string?> TakeMemberAsync(SiloPlace silo, string member) =>
         GetGrainService(silo.Address).TakeMemberAsync(member).WaitAsync(TakingTimeout, time);
+
+    /// <summary>Lets a silo found a new system, see <see cref="IReplicaHomeService.AllowBootstrapAsync"/>.</summary>
+    /// <exception cref="Exception">The silo does not answer.</exception>
+    public Task<bool> AllowBootstrapAsync(SiloPlace silo) =>
+        GetGrainService(silo.Address).AllowBootstrapAsync().WaitAsync(TakingTimeout, time);
 
     /// <summary>Returns what a silo has of the ring's shard. Null if it does not answer.</summary>
     public async Task<RingClaim?> GetRingClaimAsync(SiloAddress silo)

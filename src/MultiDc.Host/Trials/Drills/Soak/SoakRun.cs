@@ -27,7 +27,7 @@ internal sealed class SoakRun(SoakOptions options, DrillStage stage)
 
     public async Task<DrillReport> PlayAsync()
     {
-        Directory.CreateDirectory(options.Folder);
+        PrivateFolder.Create(options.Folder);
         File.Delete(evidenceFile);
         sampler.Begin();
         try
