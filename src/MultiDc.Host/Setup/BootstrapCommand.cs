@@ -1,6 +1,7 @@
 using System.CommandLine;
 using MultiDc.CommandLine;
 using MultiDc.CommandLine.Commands;
+using MultiDc.CommandLine.Output;
 using MultiDc.Routing.Links;
 
 namespace MultiDc.Host.Setup;
