@@ -102,6 +102,7 @@ public sealed class ExposedSiloTests : IDisposable
     }
 
     [Fact]
+    [Trait("Group", "operations")]
     public async Task Status_and_doctor_show_an_insecure_silo()
     {
         var ports = FreePorts.Find();

@@ -156,7 +156,8 @@ public sealed class InitCommandTests : IDisposable
             File.Delete(Path.Combine(Root, file));
         }
 
-        foreach (var empty in Directory.GetDirectories(Root).Where(static one => Directory.GetFileSystemEntries(one).Length == 0))
+        var deepestFirst = Directory.GetDirectories(Root, "*", SearchOption.AllDirectories).OrderByDescending(static one => one.Length);
+        foreach (var empty in deepestFirst.Where(static one => Directory.GetFileSystemEntries(one).Length == 0))
         {
             Directory.Delete(empty);
         }

@@ -11,6 +11,7 @@ using Orleans.Configuration;
 namespace MultiDc.Server.Tests.Tls;
 
 /// <summary>What a silo needs to listen on an address. Nothing listens here.</summary>
+[Trait("Tier", "quick")]
 public sealed class OpenPortsTests : IDisposable
 {
     private readonly TestCertificates certificates = new("ours");
