@@ -31,6 +31,7 @@ public static class MultiDcApplicationExtensions
     /// <para>
     /// Defaults: all grain classes are global, and the stream provider is named <c>events</c>. Orleans' <c>ClusterId</c> consists of the
     /// name and the datacenter, as in <c>shop-east</c>. Providers that were added earlier, in code or in the configuration, are kept.
+    /// With a MultiDc certificate, Orleans' ports require mutual TLS, and admit only administrators and the application's own users.
     /// </para>
     /// </remarks>
     /// <param name="builder">The silo. It must not call <c>UseMultiDc</c>.</param>
@@ -77,7 +78,7 @@ public static class MultiDcApplicationExtensions
 
     /// <summary>Lets this client find the silos of its datacenter, call global grains, and use the application's streams.</summary>
     /// <remarks>
-    /// <para>Prerequisites: the same settings as the application's silos in this datacenter.</para>
+    /// <para>Prerequisites: in production, the settings that <c>multidc app create</c> has written for the web tier.</para>
     /// <para>Defaults: the client connects to the cluster of its own datacenter, and has the stream provider <c>events</c>.</para>
     /// </remarks>
     /// <param name="builder">The Orleans client.</param>
@@ -97,6 +98,7 @@ public static class MultiDcApplicationExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         var settings = AddShared(builder.Services, builder.Configuration, name, configureOptions);
+        AddDefaults<MultiDcGlobalGrainOptions>(builder.Services, name, settings.Layout.Keyspace);
         if (!Has<IGatewayListProvider>(builder.Services))
         {
             builder.UseMultiDcClustering();

@@ -108,7 +108,8 @@ internal sealed partial class Preparation(
             return $"Keyspace '{keyspace}' is for membership, so a restore would leave out the state in it. Change {Section}:{setting}.";
         }
 
-        var key = new ApplicationKeys(layout.Name).Unused;
+        var keys = new ApplicationKeys(layout.Name);
+        var key = writes ? keys.Unused : keys.AllClusters;
         try
         {
             // Nothing has this key, so the batch only shows whether the user may write.
@@ -121,8 +122,10 @@ internal sealed partial class Preparation(
         catch (MultiDcRejectedException refusal) when (refusal.Reason == RejectionReason.AccessDenied)
         {
             var user = (await ReadableKeys.OfAsync(client, cancellationToken).ConfigureAwait(false)).User;
-            var problem = $"User '{user}' has no permission to {(writes ? "write" : "read")} '{layout.Prefix}' in keyspace '{keyspace}'";
-            return user == layout.Name ? $"{problem}." : $"{problem}, so check that the application has the right certificate.";
+            var needed = writes ? $"write '{layout.Prefix}'" : $"read '{key}'";
+            var problem = $"User '{user}' has no permission to {needed} in keyspace '{keyspace}'";
+            var isExpected = user == layout.Name || (!writes && user == layout.WebUser);
+            return isExpected ? $"{problem}." : $"{problem}, so check that the application has the right certificate.";
         }
     }
 

@@ -1,11 +1,10 @@
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Client;
 using MultiDc.OrleansProviders;
-using MultiDc.OrleansProviders.Clustering;
 using MultiDc.OrleansProviders.GlobalGrains;
 using MultiDc.OrleansProviders.Hosting;
+using MultiDc.OrleansProviders.Ports;
 using MultiDc.OrleansProviders.Shared;
-using Orleans.Messaging;
 
 namespace MultiDc.OrleansApplications;
 
@@ -36,9 +35,7 @@ internal sealed record UsedKeyspaces(
     /// <summary>One for each client. Providers with another application name are left out.</summary>
     public static IEnumerable<UsedKeyspaces> Of(IServiceProvider services, string application)
     {
-        var doesClustering = services.GetService<IMembershipTable>() is { } table
-            ? table is MultiDcMembershipTable
-            : services.GetService<IGatewayListProvider>() is MultiDcGatewayListProvider;
+        var doesClustering = new ApplicationPlace(services).DoesClustering;
         MultiDcProviderOptions[] all =
         [
             .. services.GetServices<IConfigurationValidator>().OfType<ProviderValidator>().Select(static one => one.Options)

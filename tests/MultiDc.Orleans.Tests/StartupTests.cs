@@ -15,8 +15,12 @@ public sealed class SharedSystem : IAsyncLifetime
     public async Task DisposeAsync() => await Cluster.DisposeAsync();
 }
 
+[CollectionDefinition(nameof(SharedSystem))]
+public sealed class SharedSystemTests : ICollectionFixture<SharedSystem>;
+
+[Collection(nameof(SharedSystem))]
 [Trait("Tier", "cluster")]
-public sealed class StartupTests(SharedSystem system) : IClassFixture<SharedSystem>
+public sealed class StartupTests(SharedSystem system)
 {
     private const string Creates = "MultiDc:Orleans:CreateKeyspaces=true";
 

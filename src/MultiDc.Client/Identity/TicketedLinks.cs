@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using MultiDc.Grains;
 using MultiDc.Routing.Links;
+using MultiDc.Routing.Tls;
 
 namespace MultiDc.Client.Identity;
 
@@ -34,6 +35,8 @@ internal sealed class TicketedLinks(IDatacenterLinks inner, ITicketSource ticket
     public IReadOnlyList<DatacenterId> FullDatacenters => inner.FullDatacenters;
 
     public IReadOnlyList<ReplicaPlace> RingPlaces => inner.RingPlaces;
+
+    public ConnectionSecurity? Security => inner.Security;
 
     public bool TryGetLink(DatacenterId datacenter, [NotNullWhen(true)] out IDatacenterLink? link)
     {

@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using MultiDc.CommandLine;
 using MultiDc.Host.Silo;
-using MultiDc.Server.Hosting;
+using MultiDc.Routing.Links;
 
 namespace MultiDc.Host.Running;
 

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using MultiDc.Routing.Certificates;
+using MultiDc.Routing.Links;
 using MultiDc.Server.Hosting;
 
 namespace MultiDc.Host.Running;

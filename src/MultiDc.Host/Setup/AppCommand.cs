@@ -9,10 +9,11 @@ namespace MultiDc.Host.Setup;
 internal static class AppCommand
 {
     private const string Description = """
-        Create the keyspaces, permissions, certificate and settings of an Orleans application that calls UseMultiDcApplication.
+        Create the keyspaces, permissions, certificates and settings of an Orleans application that calls UseMultiDcApplication.
 
-        The keyspaces for state and reminders get transactions, which cannot be turned off again. Existing keyspaces and files stay as they
-        are, so you can repeat the command after an interruption.
+        The silos run as the user NAME. A web tier runs as web@NAME, which can call grains and use the ASP.NET Core features, but cannot
+        read or write grain state. The keyspaces for state and reminders get transactions, which cannot be turned off again. Existing
+        keyspaces and files stay as they are, so you can repeat the command after an interruption or an upgrade to add what is missing.
         """;
 
     public static Command Create(Surroundings surroundings) =>
@@ -63,19 +64,24 @@ internal static class AppCommand
             {
                 var creation = new ApplicationCreation(work, layout, surroundings.Error);
                 await creation.RunAsync(grantsPermissions: files.UsesTls, cancellationToken).ConfigureAwait(false);
-                Explain(surroundings.Out, connecting.IsJson(parsed), layout, files.Write(surroundings.Error));
+                Explain(
+                    surroundings.Out, connecting.IsJson(parsed), layout, files.WriteForSilos(surroundings.Error),
+                    files.WriteForWebTier(surroundings.Error));
                 return ExitCode.Done;
             };
         });
     }
 
-    private static void Explain(TextWriter output, bool isJson, ApplicationLayout layout, IReadOnlyDictionary<string, string> files)
+    private static void Explain(
+        TextWriter output, bool isJson, ApplicationLayout layout, IReadOnlyDictionary<string, string> files,
+        IReadOnlyDictionary<string, string> webFiles)
     {
         if (isJson)
         {
             var result = new
             {
                 Application = layout.Name, layout.Keyspace, layout.MembershipKeyspace, layout.ReminderKeyspace, SettingsFiles = files,
+                WebSettingsFiles = webFiles,
             };
             CommandLine.Output.JsonLine.Write(output, result);
             return;
@@ -89,6 +95,16 @@ internal static class AppCommand
 
         output.WriteLine($"Copy each folder to its datacenter, and set {ApplicationLayout.Section}:SettingsFile to its file:");
         foreach (var file in files.Values)
+        {
+            output.WriteLine($"  {file}");
+        }
+
+        if (webFiles.Count > 0)
+        {
+            output.WriteLine("Give a web tier, or any other Orleans client, these folders instead:");
+        }
+
+        foreach (var file in webFiles.Values)
         {
             output.WriteLine($"  {file}");
         }

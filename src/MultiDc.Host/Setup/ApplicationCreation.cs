@@ -9,7 +9,7 @@ using MultiDc.Ring;
 
 namespace MultiDc.Host.Setup;
 
-/// <summary>Creates the keyspaces of an application, and grants its user the permissions for them.</summary>
+/// <summary>Creates the keyspaces of an application, and grants its users the permissions for them.</summary>
 internal sealed class ApplicationCreation(ClientWork work, ApplicationLayout layout, TextWriter notices)
 {
     private readonly HashSet<string> shown = [];
@@ -26,9 +26,9 @@ internal sealed class ApplicationCreation(ClientWork work, ApplicationLayout lay
         }
 
         // The permissions come first, because they need the greater right. A user who lacks it then changes nothing.
-        foreach (var keyspace in grantsPermissions ? keyspaces : [])
+        foreach (var role in grantsPermissions ? layout.DescribeRoles() : [])
         {
-            await GrantAsync(new(layout.Name, keyspace.Name, layout.Prefix, AccessRight.Write), cancellationToken).ConfigureAwait(false);
+            await GrantAsync(role, cancellationToken).ConfigureAwait(false);
         }
 
         foreach (var keyspace in keyspaces.Where(one => !ring.TryGetKeyspace(one.Name, out _)))
@@ -89,6 +89,17 @@ internal sealed class ApplicationCreation(ClientWork work, ApplicationLayout lay
                     ExitCode.Rejected,
                     $"application '{layout.Name}' already has data in keyspace '{other}'. To keep using it, add --keyspace {other}. "
                     + $"See {ApplicationLayout.Guide}");
+            }
+
+            // With its permission in that keyspace, the application's own check finds this data.
+            const string Shared = ApplicationLayout.DefaultKeyspace;
+            if (!layout.UsesDefaultKeyspace && readable.KeyspacesOf(ring, layout.Name).Contains(Shared)
+                && await readable.HasDataAsync(Shared, layout.Name, cancellationToken).ConfigureAwait(false))
+            {
+                await notices.WriteLineAsync(
+                    $"multidc: warning: keyspace '{Shared}' has state, reminders or streams of this application. Its silos do not start "
+                    + $"unless a provider uses that data, or you delete it, or set {ApplicationLayout.Section}:StartEmpty")
+                    .ConfigureAwait(false);
             }
 
             // The application's own check cannot read these keyspaces. An old table is harmless, so this is only a warning.

@@ -4,7 +4,7 @@ using MultiDc.Routing;
 
 namespace MultiDc.Host.Setup;
 
-/// <summary>The certificate of an application, and its settings for each datacenter.</summary>
+/// <summary>The certificates of an application's silos and of its web tier, and their settings for each datacenter.</summary>
 internal sealed class ApplicationFiles(SetupFolder folder, ApplicationLayout layout, MultiDcTopologyOptions system)
 {
     private static readonly string[] ReservedNames = ["ca", "ca-key", SetupFolder.Administrator];
@@ -12,10 +12,6 @@ internal sealed class ApplicationFiles(SetupFolder folder, ApplicationLayout lay
     public bool UsesTls => system.Tls.CaFile.Length > 0;
 
     private string Certificate => $"{layout.Name}.pem";
-
-    private string Source => $"{SetupFolder.Secrets}/{Certificate}";
-
-    private bool HasCertificate => folder.Has(Source);
 
     private IEnumerable<string> Datacenters => system.Datacenters.Select(static one => one.Name);
 
@@ -38,7 +34,7 @@ internal sealed class ApplicationFiles(SetupFolder folder, ApplicationLayout lay
             throw new CommandException(ExitCode.WrongUsage, $"{Certificate} belongs to the system. Give the application another name");
         }
 
-        if (UsesTls && !HasCertificate && !folder.Certificates.HasAuthority)
+        if (UsesTls && !CanHaveCertificate(layout.Name))
         {
             throw new CommandException(
                 ExitCode.DataFolderUnusable,
@@ -46,7 +42,8 @@ internal sealed class ApplicationFiles(SetupFolder folder, ApplicationLayout lay
                 + "certificate. Specify the folder of 'multidc init' with --folder");
         }
 
-        if (Datacenters.Select(FileOf).Where(folder.Has).FirstOrDefault(NamesOtherKeyspaces) is { } outdated)
+        var files = Datacenters.SelectMany(datacenter => new[] { FileOf(layout.Name, datacenter), FileOf(layout.WebUser, datacenter) });
+        if (files.Where(folder.Has).FirstOrDefault(NamesOtherKeyspaces) is { } outdated)
         {
             throw new CommandException(
                 ExitCode.DataFolderUnusable,
@@ -54,32 +51,63 @@ internal sealed class ApplicationFiles(SetupFolder folder, ApplicationLayout lay
         }
     }
 
-    /// <summary>Returns the settings file of each datacenter.</summary>
+    /// <summary>Returns the silos' settings file of each datacenter.</summary>
     /// <param name="notices">Is told about certificates that the command has not created.</param>
     /// <exception cref="CommandException">A file cannot be written.</exception>
-    public IReadOnlyDictionary<string, string> Write(TextWriter notices)
+    public IReadOnlyDictionary<string, string> WriteForSilos(TextWriter notices) => Write(layout.Name, Certificate, notices);
+
+    /// <summary>Returns the web tier's settings file of each datacenter. There are none without a certificate for it.</summary>
+    /// <inheritdoc cref="WriteForSilos"/>
+    public IReadOnlyDictionary<string, string> WriteForWebTier(TextWriter notices)
     {
-        if (UsesTls && HasCertificate)
+        if (UsesTls && CanHaveCertificate(layout.WebUser))
         {
-            notices.WriteLine($"multidc: the application uses the existing certificate {folder.PathOf(Source)}");
+            // The keys of a Kubernetes secret cannot contain the user's '@'.
+            return Write(layout.WebUser, "web.pem", notices);
+        }
+
+        if (UsesTls)
+        {
+            notices.WriteLine(
+                $"multidc: to get settings for a web tier, put a certificate for user {layout.WebUser} in "
+                + $"{folder.PathOf(SourceOf(layout.WebUser))}, and repeat this command");
+        }
+
+        return new Dictionary<string, string>();
+    }
+
+    private static string SourceOf(string user) => $"{SetupFolder.Secrets}/{user}.pem";
+
+    private static string FolderOf(string user, string datacenter) => $"{SetupFolder.Applications}/{user}/{datacenter}";
+
+    private static string FileOf(string user, string datacenter) => $"{FolderOf(user, datacenter)}/multidc.json";
+
+    private bool CanHaveCertificate(string user) => folder.Has(SourceOf(user)) || folder.Certificates.HasAuthority;
+
+    private Dictionary<string, string> Write(string user, string certificate, TextWriter notices)
+    {
+        if (UsesTls && folder.Has(SourceOf(user)))
+        {
+            notices.WriteLine($"multidc: the application uses the existing certificate {folder.PathOf(SourceOf(user))}");
         }
         else if (UsesTls)
         {
-            folder.Certificates.IssueForClient(layout.Name, SetupFolder.CertificateLifetime);
+            folder.Certificates.IssueForClient(user, SetupFolder.CertificateLifetime);
         }
 
         foreach (var datacenter in Datacenters)
         {
             if (UsesTls)
             {
-                Copy(Path.GetFullPath(system.Tls.CaFile), $"{FolderOf(datacenter)}/ca.pem", notices);
-                Copy(Source, $"{FolderOf(datacenter)}/{Certificate}", notices);
+                Copy(Path.GetFullPath(system.Tls.CaFile), $"{FolderOf(user, datacenter)}/ca.pem", notices);
+                Copy(SourceOf(user), $"{FolderOf(user, datacenter)}/{certificate}", notices);
             }
 
-            folder.Add(FileOf(datacenter), () => SetupFolder.TextOf(SettingsFiles.OfApplication(layout, system, datacenter, UsesTls)));
+            var settings = SettingsFiles.OfApplication(layout, system, datacenter, UsesTls ? certificate : null);
+            folder.Add(FileOf(user, datacenter), () => SetupFolder.TextOf(settings));
         }
 
-        return Datacenters.ToDictionary(static name => name, name => folder.PathOf(FileOf(name)));
+        return Datacenters.ToDictionary(static name => name, name => folder.PathOf(FileOf(user, name)));
     }
 
     private void Copy(string source, string copy, TextWriter notices)
@@ -97,8 +125,4 @@ internal sealed class ApplicationFiles(SetupFolder folder, ApplicationLayout lay
         var section = ConfigurationFile.Read(folder.PathOf(file)).GetSection(ApplicationLayout.Section);
         return ApplicationLayout.Of(layout.Name, section["Keyspace"], section["MembershipKeyspace"], section["ReminderKeyspace"]) != layout;
     }
-
-    private string FolderOf(string datacenter) => $"{SetupFolder.Applications}/{layout.Name}/{datacenter}";
-
-    private string FileOf(string datacenter) => $"{FolderOf(datacenter)}/multidc.json";
 }

@@ -63,7 +63,7 @@ internal static class SettingsFiles
             $"{Here}{SetupFolder.Secrets}/{SetupFolder.Administrator}.pem"),
     };
 
-    public static JsonObject OfApplication(ApplicationLayout layout, MultiDcTopologyOptions system, string datacenter, bool usesTls)
+    public static JsonObject OfApplication(ApplicationLayout layout, MultiDcTopologyOptions system, string datacenter, string? certificate)
     {
         var orleans = new JsonObject { ["Keyspace"] = layout.Keyspace, ["MembershipKeyspace"] = layout.MembershipKeyspace };
         if (layout.HasSeparateReminders)
@@ -79,12 +79,12 @@ internal static class SettingsFiles
             ["Datacenter"] = datacenter,
             ["Datacenters"] = new JsonArray([.. system.Datacenters.Where(static one => one.Gateways.Count > 0).Select(Describe)]),
         };
-        if (usesTls)
+        if (certificate is not null)
         {
             section["Tls"] = new JsonObject
             {
                 ["CaFile"] = $"{Here}ca.pem",
-                ["CertificateFile"] = $"{Here}{layout.Name}.pem",
+                ["CertificateFile"] = $"{Here}{certificate}",
                 ["ServerName"] = system.Tls.ServerName,
             };
         }

@@ -1,6 +1,9 @@
+using MultiDc.Access;
 using MultiDc.Client;
 using MultiDc.Client.Hosting;
+using MultiDc.OrleansProviders.Shared;
 using MultiDc.Ring;
+using MultiDc.Routing.Tls;
 
 namespace MultiDc.OrleansProviders.Applications;
 
@@ -14,15 +17,25 @@ internal sealed record ApplicationLayout(string Name, string Keyspace, string Me
     public const string Section = "MultiDc:Orleans";
     public const string Guide = "docs/develop/orleans.md#switch-an-existing-application";
 
+    /// <summary>The ASP.NET Core features keep their keys here.</summary>
+    public const string DefaultKeyspace = "default";
+
     private const int StateShards = 8;
 
     // Every refresh of the reminders asks each of these shards.
     private const int ReminderShards = 4;
     private const int DatacentersToSurvive = 3;
 
+    private static readonly string[] AspNetCoreAreas = ["cache", "{keys}", "{config}", "lock", "singleton"];
+
     public string Prefix => $"{Name}/";
 
+    /// <summary>The user of the web tier. No application can have this name.</summary>
+    public string WebUser => $"web@{Name}";
+
     public bool HasSeparateReminders => ReminderKeyspace != Keyspace;
+
+    public bool UsesDefaultKeyspace => new[] { Keyspace, ReminderKeyspace, MembershipKeyspace }.Contains(DefaultKeyspace);
 
     /// <summary>The command that creates these keyspaces, and grants the permissions for them.</summary>
     public string CreateCommand
@@ -52,7 +65,7 @@ internal sealed record ApplicationLayout(string Name, string Keyspace, string Me
     /// <summary>Null if all names are valid.</summary>
     public string? DescribeProblem()
     {
-        if (!Shared.ApplicationKeys.IsName(Name))
+        if (!ApplicationKeys.IsName(Name))
         {
             return $"'{Name}' is not a valid application name. Use 1 to {Names.MaxLength} letters, digits, dots, dashes and underscores";
         }
@@ -65,6 +78,29 @@ internal sealed record ApplicationLayout(string Name, string Keyspace, string Me
         var wrong = new[] { Keyspace, MembershipKeyspace, ReminderKeyspace }
             .FirstOrDefault(static name => !Names.IsKeyspace(name) || Names.IsSystemKeyspace(name));
         return wrong is null ? null : $"'{wrong}' cannot be a keyspace of application '{Name}'. Use {Names.Rule}";
+    }
+
+    /// <summary>The permissions of the application's silos and of its web tier.</summary>
+    public IEnumerable<AccessRole> DescribeRoles()
+    {
+        foreach (var keyspace in new[] { Keyspace, ReminderKeyspace, MembershipKeyspace, DefaultKeyspace }.Distinct())
+        {
+            yield return new(Name, keyspace, Prefix, AccessRight.Write);
+        }
+
+        // The gateway looks at the keyspace of the state if another provider does the clustering.
+        yield return new(WebUser, MembershipKeyspace, new ApplicationKeys(Name).AllClusters, AccessRight.Read);
+        foreach (var keyspace in new[] { MembershipKeyspace, Keyspace }.Distinct())
+        {
+            yield return new(WebUser, keyspace, new ApplicationAccess(Name, keyspace).PrefixOf(SiloPort.Gateway), AccessRight.Write);
+        }
+
+        // Where the silos have their keys, the whole prefix would let the web tier change them.
+        string[] prefixes = UsesDefaultKeyspace ? [.. AspNetCoreAreas.Select(area => $"{Prefix}{area}/")] : [Prefix];
+        foreach (var prefix in prefixes)
+        {
+            yield return new(WebUser, DefaultKeyspace, prefix, AccessRight.Write);
+        }
     }
 
     /// <summary>The keyspaces to create if they are missing. One that has several uses is listed once.</summary>

@@ -10,6 +10,7 @@ using MultiDc.OrleansProviders.GlobalGrains.Records;
 using MultiDc.OrleansProviders.GlobalGrains.Relay;
 using MultiDc.OrleansProviders.Hosting;
 using MultiDc.OrleansProviders.OrleansInternals;
+using MultiDc.OrleansProviders.Ports;
 using MultiDc.OrleansProviders.Queueing;
 using MultiDc.OrleansProviders.Reminders;
 using MultiDc.OrleansProviders.Shared;
@@ -114,10 +115,16 @@ public static class MultiDcGlobalGrainExtensions
         return builder;
     }
 
-    /// <summary>Lets this client call global grains in any cluster, through the silos of its own. It needs no access to MultiDc.</summary>
+    /// <summary>Lets this client call global grains in any cluster, through the silos of its own.</summary>
     /// <remarks>
-    /// <para>Prerequisites: the silos must call <c>UseMultiDcGlobalGrains</c> too.</para>
-    /// <para>Defaults: the client has no options. The silos decide which grains are global.</para>
+    /// <para>
+    /// Prerequisites: the silos must call <c>UseMultiDcGlobalGrains</c> too. If they have a MultiDc certificate, the client needs one as
+    /// well, with a connection to MultiDc and the same <c>MultiDc:Application</c>.
+    /// </para>
+    /// <para>
+    /// Defaults: the silos decide which grains are global. Without MultiDc's clustering, the client checks their permissions in the
+    /// keyspace of <see cref="MultiDcGlobalGrainOptions"/>, which is <c>default</c>.
+    /// </para>
     /// </remarks>
     /// <example>
     /// <code>
@@ -131,6 +138,7 @@ public static class MultiDcGlobalGrainExtensions
             builder.Services.Insert(0, ServiceDescriptor.Singleton<IIncomingGrainCallFilter, OriginalCaller>());
         }
 
+        ApplicationConnections.AddTo(builder.Services);
         return builder;
     }
 

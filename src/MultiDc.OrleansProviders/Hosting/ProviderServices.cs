@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using MultiDc.Client.Hosting;
 using MultiDc.OrleansProviders.OrleansInternals;
+using MultiDc.OrleansProviders.Ports;
 using MultiDc.OrleansProviders.Queueing;
 using MultiDc.OrleansProviders.Shared;
 
@@ -23,6 +24,7 @@ internal static class ProviderServices
         OrleansPackages.Check.Run(services);
         configure(services.AddOptions<TOptions>(name));
         services.TryAddMultiDcClient();
+        ApplicationConnections.AddTo(services);
         services.AddMetrics().TryAddSingleton<ProviderMetrics>();
         services.TryAddSingleton<ProviderQueues>();
         services.AddTransient<IConfigurationValidator>(provider =>

@@ -23,6 +23,8 @@ internal sealed class ApplicationKeys(string application)
     /// <summary>No key begins with it. So its scan is short, and needs an answer from each shard of hashed keys.</summary>
     public string Unused => $"{application}/unused/";
 
+    public string AllClusters => $"{application}/clusters/";
+
     public string AllTicks => $"{application}/ticks/";
 
     public string AllUploads => $"{application}/uploads/";
@@ -118,7 +120,7 @@ internal sealed class ApplicationKeys(string application)
 
     public string LastTick(GrainId grain, string name) => $"{AllTicks}{{{Part(grain)}}}/{Part(name)}";
 
-    public string Cluster(string clusterId) => $"{application}/clusters/{{{Part(clusterId)}}}/";
+    public string Cluster(string clusterId) => $"{AllClusters}{{{Part(clusterId)}}}/";
 
     public string MembershipTable(string clusterId) => $"{Cluster(clusterId)}table";
 

@@ -86,21 +86,29 @@ internal sealed class CertificateLogin(string clusterId, string siloKey, TimePro
 
     /// <summary>Finds out whose certificate it is. Somebody else must have seen the proof of its key.</summary>
     /// <returns>The user, or why there is none.</returns>
-    public (string User, string? Problem) Check(ReadOnlySpan<byte> certificate, Authorities authorities)
+    public (string User, string? Problem) Check(ReadOnlySpan<byte> certificate, Authorities authorities, byte[][]? above = null)
     {
-        if (certificate.Length > MaxCertificateBytes)
+        above ??= [];
+        if (certificate.Length > MaxCertificateBytes || above.Length > MaxCertificates
+            || above.Any(static one => one is not { Length: <= MaxCertificateBytes }))
         {
-            return ("", $"a certificate has at most {MaxCertificateBytes} bytes");
+            return ("", $"a certificate has at most {MaxCertificateBytes} bytes, and at most {MaxCertificates} CAs above it");
         }
 
+        var loaded = new List<X509Certificate2>();
         try
         {
             using var own = X509CertificateLoader.LoadCertificate(certificate);
-            return UserOf(own, [], authorities);
+            loaded.AddRange(above.Select(static one => X509CertificateLoader.LoadCertificate(one)));
+            return UserOf(own, [.. loaded], authorities);
         }
         catch (CryptographicException exception)
         {
             return ("", $"the certificate is not readable: {exception.Message}");
+        }
+        finally
+        {
+            loaded.ForEach(static one => one.Dispose());
         }
     }
 

@@ -28,7 +28,7 @@ internal sealed class TokenGrain(
         var (user, problem) = UserOf(proof);
         if (problem is not null)
         {
-            audit.RefusedLogin(addresses.Find(ClientAddresses.CurrentSource), $"a visitor over HTTP: {problem}");
+            audit.RefusedLogin(addresses.Find(ClientAddresses.CurrentSource), $"a visitor over HTTP, or of an application: {problem}");
             return Task.FromResult(nobody with { Problem = problem });
         }
 
@@ -68,7 +68,7 @@ internal sealed class TokenGrain(
     private static InvalidOperationException NotRead(string what) => new($"this silo has not read the {what} of users yet");
 
     private (string User, string? Problem) UserOf(VisitorProof proof) => proof.TokenHash.IsEmpty
-        ? authorities.Get() is { } trusted ? login.Check(proof.Certificate.Span, trusted)
+        ? authorities.Get() is { } trusted ? login.Check(proof.Certificate.Span, trusted, proof.Authorities)
             : ("", "the silo has no MultiDc:Tls, so it accepts no certificates")
         : !tokens.IsReady ? throw NotRead("tokens")
         : tokens.FindUser(proof.TokenHash.Span) is { } user ? (user, null)

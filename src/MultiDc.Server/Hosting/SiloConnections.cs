@@ -1,7 +1,10 @@
 using Microsoft.AspNetCore.Connections;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using MultiDc.Access;
 using MultiDc.Routing.Bulk;
+using MultiDc.Routing.Links;
 using MultiDc.Routing.Tls;
 using MultiDc.Server.Access.Gateway;
 using MultiDc.Server.OrleansInternals;
@@ -18,7 +21,7 @@ internal static class SiloConnections
     public static void AddTo(IServiceCollection services, SiloSettings settings)
     {
         var options = settings.Options;
-        LimitListeners(services);
+        WrapListeners(services);
         services.Configure<SiloConnectionOptions>(connections =>
         {
             connections.ConfigureSiloOutboundConnection(static pipe => pipe.Use(SecurityOf(pipe).OpenToOwnCluster()));
@@ -49,6 +52,10 @@ internal static class SiloConnections
         if (options.Access.Mode != AccessMode.Off && !options.Access.UnsafeSenders)
         {
             services.AddSingleton<GatewayGuard>();
+
+            // The Orleans providers replace it with the name and the keyspace in their options.
+            services.TryAddSingleton(static provider => new ApplicationAccess(
+                provider.GetService<IConfiguration>()?["MultiDc:Application"] is { Length: > 0 } name ? name : "default", "default"));
             services.PostConfigure<SiloConnectionOptions>(
                 static connections => connections.ConfigureGatewayInboundConnection(GatewayGuard.AddTo));
         }
@@ -61,23 +68,17 @@ internal static class SiloConnections
     private static void AcceptPacing(IConnectionBuilder pipe) =>
         pipe.Use(static next => connection => PacedConnection.AcceptAsync(connection, next, TimeProvider.System));
 
-    private static void LimitListeners(IServiceCollection services)
+    private static void WrapListeners(IServiceCollection services)
     {
-        if (ProcessLimits.OpenFiles is not { } openFiles)
+        // An application may have taken the port since the validation, while the store was being opened.
+        SiloListeners.CheckBeforeBinding(services, static (_, endpoint) =>
         {
-            return;
-        }
-
-        // The service keys are internal to Orleans.
-        for (var i = 0; i < services.Count; i++)
+            SiloValidator.RequireFree(endpoint);
+            return Task.CompletedTask;
+        });
+        if (ProcessLimits.OpenFiles is { } openFiles)
         {
-            if (services[i] is { IsKeyedService: true, KeyedImplementationFactory: { } create } listeners
-                && listeners.ServiceType == typeof(IConnectionListenerFactory))
-            {
-                services[i] = ServiceDescriptor.KeyedSingleton<IConnectionListenerFactory>(
-                    listeners.ServiceKey,
-                    (provider, key) => LimitedPorts.Limit((IConnectionListenerFactory)create(provider, key), openFiles, provider));
-            }
+            SiloListeners.Wrap(services, (sockets, provider) => LimitedPorts.Limit(sockets, openFiles, provider));
         }
     }
 

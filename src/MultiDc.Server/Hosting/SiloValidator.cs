@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
-using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Options;
+using MultiDc.Routing.Links;
 using MultiDc.Server.Basics;
 using MultiDc.Server.Diagnostics;
 using Orleans.Configuration;
@@ -70,7 +70,8 @@ internal sealed partial class SiloValidator(
         }
     }
 
-    private static void RequireFree(IPEndPoint endpoint)
+    /// <exception cref="PortUnusableException">The port is in use, or cannot be opened.</exception>
+    public static void RequireFree(IPEndPoint endpoint)
     {
         if (ListeningPort.Try(endpoint) is { } problem)
         {
@@ -107,11 +108,4 @@ internal sealed partial class SiloValidator(
         "Orleans' ClusterId is {ClusterId}, but clients and other datacenters expect {Expected} for datacenter {Datacenter}. "
         + "Change ClusterOptions.ClusterId, or OrleansClusterId in Datacenters")]
     private static partial void LogOtherClusterId(ILogger logger, string clusterId, string datacenter, string expected);
-}
-
-/// <summary>The silo cannot listen on a port.</summary>
-internal sealed class PortUnusableException(string message, Exception inner) : AddressInUseException(message, inner)
-{
-    /// <summary>The message alone, as for <see cref="Storage.StoreOpenException"/>.</summary>
-    public override string ToString() => Message;
 }

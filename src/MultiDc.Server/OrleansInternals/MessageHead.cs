@@ -59,10 +59,21 @@ internal static class MessageHead
             ? Encoding.UTF8.GetString(key) : null;
     }
 
+    /// <summary>False if the receiver is one of MultiDc's grains or a silo's service. Otherwise it belongs to the application.</summary>
+    public static bool IsForApplication(ReadOnlySpan<byte> head, IReadOnlyList<byte[]> own)
+    {
+        var rest = head.Length > SenderAt ? head[SenderAt..] : default;
+        var hasSender = TryTake(ref rest, out _) && TryTake(ref rest, out _);
+        return !hasSender || !TryTake(ref rest, out var type) || !(IsOwn(type, own) || type.StartsWith("sys.svc."u8));
+    }
+
     private static bool IsClient(ReadOnlySpan<byte> type, ReadOnlySpan<byte> key) =>
         type.StartsWith("sys.client"u8) && !key.StartsWith("hosted-"u8);
 
-    private static bool IsOfSystem(ReadOnlySpan<byte> type, ReadOnlySpan<byte> rest, IReadOnlyList<byte[]> own)
+    private static bool IsOfSystem(ReadOnlySpan<byte> type, ReadOnlySpan<byte> rest, IReadOnlyList<byte[]> own) =>
+        IsOwn(type, own) || (type.StartsWith("sys."u8) && !(TryTake(ref rest, out var key) && IsClient(type, key)));
+
+    private static bool IsOwn(ReadOnlySpan<byte> type, IReadOnlyList<byte[]> own)
     {
         foreach (var one in own)
         {
@@ -72,7 +83,7 @@ internal static class MessageHead
             }
         }
 
-        return type.StartsWith("sys."u8) && !(TryTake(ref rest, out var key) && IsClient(type, key));
+        return false;
     }
 
     private static bool TryTake(ref ReadOnlySpan<byte> rest, out ReadOnlySpan<byte> part)

@@ -94,6 +94,9 @@ internal sealed class Newcomer : IAsyncDisposable
         File.CreateSymbolicLink(home.File(".dotnet/tools/multidc"), Path.ChangeExtension(HostProcess.HostAssembly, null));
     }
 
+    /// <summary>The processes that the reader has started, which are those of the shell's jobs and their descendants.</summary>
+    public IEnumerable<int> FindProcesses() => ProcessPorts.DescendantsOf(shell.Id);
+
     /// <summary>Does all that a section says.</summary>
     public async Task FollowAsync(IReadOnlyList<Step> steps)
     {

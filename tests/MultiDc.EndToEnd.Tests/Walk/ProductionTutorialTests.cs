@@ -20,17 +20,21 @@ public sealed class ProductionTutorialTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task The_cart_survives_a_killed_datacenter_and_the_system_passes_the_production_check()
+    public async Task All_ports_are_closed_the_cart_survives_a_killed_datacenter_and_the_production_check_passes()
     {
         await using var newcomer = new Newcomer(output);
 
         // A compiler server would outlive the test, because no job owns it.
         await newcomer.FollowAsync([new("export UseSharedCompilation=false", IsProgram: false)]);
         string[] trials = ["## 5. Kill a datacenter", "## 6. Restore a backup", "## 7. Check the system"];
-        foreach (var heading in Setup.Concat(trials))
-        {
-            await newcomer.FollowAsync(PageWalk.StepsOf(Page, heading));
-        }
+        Step[] steps = [.. Setup.Concat(trials).SelectMany(static heading => PageWalk.StepsOf(Page, heading))];
+        var kill = Array.FindIndex(steps, static step => step.Text.StartsWith("kill ", StringComparison.Ordinal));
+        await newcomer.FollowAsync(steps[..kill]);
+
+        // The remaining steps read the cart from the store, and so show that it is unchanged.
+        using var ports = new TutorialPorts(newcomer);
+        await ports.RequireClosedAsync();
+        await newcomer.FollowAsync(steps[kill..]);
 
         var built = Directory.GetFiles(newcomer.PathOf("shop/bin"), "*", SearchOption.AllDirectories);
         Assert.DoesNotContain(built, static file => file.Contains("rocksdb", StringComparison.OrdinalIgnoreCase));

@@ -33,8 +33,11 @@ public sealed partial class OrleansBoundaryTests
     }
 
     [Fact]
-    public void Only_two_classes_configure_the_connection_pipeline() => Assert.Equal(
-        ["MultiDc.Client/Routing/Links/ClientConnections.cs", "MultiDc.Server/Hosting/SiloConnections.cs"],
+    public void Only_these_classes_configure_the_connection_pipeline() => Assert.Equal(
+        [
+            "MultiDc.Client/Routing/Links/ClientConnections.cs", "MultiDc.Client/Routing/Links/SiloListeners.cs",
+            "MultiDc.OrleansProviders/Ports/ApplicationConnections.cs", "MultiDc.Server/Hosting/SiloConnections.cs",
+        ],
         SourceLines().Where(static line => Pipeline().IsMatch(line.Text)).Select(static line => line.File).Distinct().Order());
 
     [Theory]

@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using System.Net;
+using MultiDc.Testing.Certificates;
 using Xunit.Abstractions;
 
 namespace MultiDc.Upgrade.Tests.Manual;
@@ -39,10 +41,11 @@ public sealed class ProductionUpgradeTests(ITestOutputHelper output) : IAsyncLif
             await WorkAsync(load, $"after the silo in {datacenter}");
         }
 
+        (await AdministerAsync(Release.Today, "app", "create", "shop")).EnsureSuccess();
+        Assert.True(File.Exists(Path.Combine(Prod, "apps", "web@shop", "east", "multidc.json")));
         foreach (var datacenter in ApplicationAddresses.Keys)
         {
-            await applications[datacenter].StopAsync();
-            await StartApplicationAsync(datacenter, upgradedShop);
+            await UpgradeClusterAsync(datacenter, upgradedShop);
             await WorkAsync(load, $"after the application in {datacenter}");
         }
 
@@ -82,6 +85,18 @@ public sealed class ProductionUpgradeTests(ITestOutputHelper output) : IAsyncLif
         (await silos[datacenter].WaitForExitAsync()).EnsureSuccess();
         await StartSiloAsync(datacenter, Release.Today);
         (await AdministerAsync(Release.Today, "status", "--wait", "safe")).EnsureSuccess();
+    }
+
+    // The cluster has one silo and no clients, so this replaces all its processes together.
+    private async Task UpgradeClusterAsync(string datacenter, string shop)
+    {
+        (await AdministerAsync(Release.Today, "grains", "drain", "shop", $"shop-{datacenter}")).EnsureSuccess();
+        await applications[datacenter].StopAsync();
+        await StartApplicationAsync(datacenter, shop);
+        (await AdministerAsync(Release.Today, "grains", "open", "shop", $"shop-{datacenter}")).EnsureSuccess();
+
+        var gateway = new IPEndPoint(IPAddress.Parse(ApplicationAddresses[datacenter]), 30000);
+        Assert.StartsWith(PortProbe.Refusal, await PortProbe.GreetWithoutTlsAsync(gateway));
     }
 
     private async Task WorkAsync(CartLoad load, string stage)

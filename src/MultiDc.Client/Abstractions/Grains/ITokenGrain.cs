@@ -39,7 +39,12 @@ internal interface ITokenGrain : IGrainWithStringKey
 /// <param name="TokenHash">The SHA-256 of the token's UTF-8 text.</param>
 /// <param name="Certificate">A TLS client certificate in DER. The caller must have seen the proof that the visitor has its key.</param>
 [GenerateSerializer, Immutable, Alias("MultiDc.VisitorProof")]
-internal sealed record VisitorProof([property: Id(0)] ReadOnlyMemory<byte> TokenHash, [property: Id(1)] ReadOnlyMemory<byte> Certificate);
+internal sealed record VisitorProof([property: Id(0)] ReadOnlyMemory<byte> TokenHash, [property: Id(1)] ReadOnlyMemory<byte> Certificate)
+{
+    /// <summary>The CAs above the certificate, in DER, because silos may know only the root. Silos of 0.6.0 ignore them.</summary>
+    [Id(2)]
+    public byte[][]? Authorities { get; init; }
+}
 
 /// <summary>What is not secret about a token.</summary>
 /// <param name="Id">Its name in lists and in the audit.</param>

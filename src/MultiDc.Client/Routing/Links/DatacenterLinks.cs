@@ -120,6 +120,9 @@ internal sealed partial class DatacenterLinks : IDatacenterLinks, IAsyncDisposab
     /// <inheritdoc/>
     public ImmutableArray<DatacenterId> Witnesses { get; }
 
+    /// <inheritdoc/>
+    public ConnectionSecurity? Security => surroundings.Security;
+
     /// <summary>False if another datacenter of a stretched cluster is known to have no silo. A client cannot know that.</summary>
     internal Func<DatacenterId, bool> MayHaveSiloIn { get; init; } = static _ => true;
 

@@ -114,6 +114,9 @@ public interface IDatacenterLinks
     IReadOnlyList<ReplicaPlace> RingPlaces =>
         [.. FoundingDatacenters.Where(d => !Witnesses.Contains(d)).Select(static datacenter => new ReplicaPlace(datacenter))];
 
+    /// <summary>Secures these connections. Null if they do not leave the process.</summary>
+    internal Tls.ConnectionSecurity? Security => null;
+
     /// <summary>
     /// Raised on any thread after <see cref="Datacenters"/> or the connection to one of them has changed. Never raised for a client.
     /// </summary>

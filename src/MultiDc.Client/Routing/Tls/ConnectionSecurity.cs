@@ -60,7 +60,7 @@ internal sealed class ConnectionSecurity : IDisposable
         var names = ServerNames.InClusterOf(options, datacenter);
         return next => connection => files is null || !settings.Dials
             ? NoticeReader.RunAsync(connection, next)
-            : OpenAsync(files.Current, names, connection, next);
+            : OpenAsync(files.Current, new([CertificateUsage.Server], names), connection, next);
     }
 
     /// <summary>
@@ -76,6 +76,20 @@ internal sealed class ConnectionSecurity : IDisposable
         var demand = port == SiloPort.Gateway ? CertificateDemand.OfClient
             : CertificateDemand.OfSilo([.. ServerNames.InClusterOf(options, ServerNames.LocalIn(options))]);
         var security = new PortSecurity(port, demand, settings, files, limit, report, time);
+        return next => connection => security.AcceptAsync(connection, next);
+    }
+
+    /// <summary>
+    /// A middleware for connections to the silos of an application, which have the certificates of users. It requires TLS in every mode.
+    /// The next middleware must check whose <see cref="PeerCertificate"/> it is.
+    /// </summary>
+    public Func<ConnectionDelegate, ConnectionDelegate> OpenToUser() =>
+        next => connection => OpenAsync(files!.Current, CertificateDemand.OfClient, connection, next);
+
+    /// <summary>The counterpart of <see cref="OpenToUser"/>, for a port of an application's silo.</summary>
+    public Func<ConnectionDelegate, ConnectionDelegate> AcceptUsers(SiloPort port)
+    {
+        var security = new PortSecurity(port, CertificateDemand.OfClient, new() { Mode = TlsMode.Require }, files!, limit, report, time);
         return next => connection => security.AcceptAsync(connection, next);
     }
 
@@ -132,9 +146,9 @@ internal sealed class ConnectionSecurity : IDisposable
     }
 
     private async Task OpenAsync(
-        CertificateSet certificates, IReadOnlyList<string> names, ConnectionContext connection, ConnectionDelegate next)
+        CertificateSet certificates, CertificateDemand demand, ConnectionContext connection, ConnectionDelegate next)
     {
-        var handshake = new Handshake(certificates, CertificateUsage.Server, new([CertificateUsage.Server], names), time.GetUtcNow());
+        var handshake = new Handshake(certificates, CertificateUsage.Server, demand, time.GetUtcNow());
 
         // A silo that has no time for a handshake says so without encryption.
         await NoticeReader.RunAsync(connection, opened => handshake.RunAsync(opened, async encrypted =>

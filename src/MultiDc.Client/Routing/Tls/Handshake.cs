@@ -21,6 +21,8 @@ internal sealed class Handshake(CertificateSet certificates, CertificateUsage ot
 {
     private static readonly CertificateProblem None = new(CertificateFault.Missing, "is missing");
 
+    private PeerCertificate? peer;
+
     /// <summary>Why the other end must be refused. Null if its certificate is good.</summary>
     public CertificateProblem? Problem { get; private set; } = None;
 
@@ -36,6 +38,9 @@ internal sealed class Handshake(CertificateSet certificates, CertificateUsage ot
     /// <summary>Why they have not, as .NET reports it.</summary>
     public Exception? Failure { get; private set; }
 
+    // An application's silo serves with the certificate of its user, which need not be for servers.
+    private CertificateUsage Usage => demand.Usages.Contains(other) ? other : demand.Usages[0];
+
     /// <summary>Encrypts a connection, and runs the rest of it.</summary>
     /// <param name="connection">The connection.</param>
     /// <param name="next">Runs after the handshake. It must look at <see cref="Problem"/> first.</param>
@@ -44,6 +49,9 @@ internal sealed class Handshake(CertificateSet certificates, CertificateUsage ot
         var options = new TlsOptions
         {
             LocalCertificate = certificates.Own,
+
+            // Without a selector, Orleans refuses to serve with a certificate that is only for clients.
+            LocalServerCertificateSelector = (_, _) => certificates.Own,
             HandshakeTimeout = FirstBytes.Patience,
             RemoteCertificateMode = RemoteCertificateMode.AllowCertificate,
             RemoteCertificateValidation = Check,
@@ -65,6 +73,7 @@ internal sealed class Handshake(CertificateSet certificates, CertificateUsage ot
         pipeline.Run(encrypted =>
         {
             IsDone = true;
+            encrypted.Features.Set(peer);
             return next(encrypted);
         });
         return pipeline.Build()(connection);
@@ -119,7 +128,7 @@ internal sealed class Handshake(CertificateSet certificates, CertificateUsage ot
     {
         (options.ServerCertificate, options.ServerCertificateSelectionCallback) = (null, null);
         options.ServerCertificateContext = certificates.Context;
-        options.CertificateChainPolicy = certificates.Authorities.CreatePolicy(other, now);
+        options.CertificateChainPolicy = certificates.Authorities.CreatePolicy(Usage, now);
         (options.AllowTlsResume, options.AllowRenegotiation) = (false, false);
     }
 
@@ -127,9 +136,9 @@ internal sealed class Handshake(CertificateSet certificates, CertificateUsage ot
     {
         options.ClientCertificates = null;
         options.ClientCertificateContext = certificates.Context;
-        options.CertificateChainPolicy = certificates.Authorities.CreatePolicy(other, now);
+        options.CertificateChainPolicy = certificates.Authorities.CreatePolicy(Usage, now);
         (options.AllowTlsResume, options.AllowRenegotiation) = (false, false);
-        options.TargetHost = demand.Names.First();
+        options.TargetHost = demand.Names.FirstOrDefault("multidc-application");
     }
 
     // The answer does not decide anything: see the summary of the class.
@@ -142,13 +151,14 @@ internal sealed class Handshake(CertificateSet certificates, CertificateUsage ot
         Origin = faults == SslPolicyErrors.None && chain is not null ? CertificateOrigin.Of(chain) : null;
         if (faults == SslPolicyErrors.RemoteCertificateChainErrors)
         {
-            Origin = CertificateCheck.FindOrigin(certificate, chain?.ChainPolicy.ExtraStore ?? [], certificates.Authorities, other, now);
+            Origin = CertificateCheck.FindOrigin(certificate, chain?.ChainPolicy.ExtraStore ?? [], certificates.Authorities, Usage, now);
         }
 
         Problem = (Origin is not null ? certificates.Authorities.Bans.Find(Origin)
-                : Find(other) ?? new(CertificateFault.Other, $"is refused by .NET: {faults}"))
+                : Find(Usage) ?? new(CertificateFault.Other, $"is refused by .NET: {faults}"))
             ?? CertificateCheck.FindInName(certificate, demand.Names)
-            ?? demand.Usages.Where(usage => usage != other).Select(Find).FirstOrDefault(static problem => problem is not null);
+            ?? demand.Usages.Where(usage => usage != Usage).Select(Find).FirstOrDefault(static problem => problem is not null);
+        peer = Problem is null ? PeerCertificate.Of(certificate, chain) : null;
         return true;
 
         CertificateProblem? Find(CertificateUsage usage) =>

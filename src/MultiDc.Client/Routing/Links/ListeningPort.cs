@@ -1,7 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
+using Microsoft.AspNetCore.Connections;
 
-namespace MultiDc.Server.Hosting;
+namespace MultiDc.Routing.Links;
 
 /// <summary>
 /// Checks whether a silo can use a port. Orleans opens its sockets for sharing. So on Linux a second silo could start on the ports of the
@@ -30,4 +31,11 @@ internal static class ListeningPort
             return exception;
         }
     }
+}
+
+/// <summary>The silo cannot listen on a port.</summary>
+internal sealed class PortUnusableException(string message, Exception inner) : AddressInUseException(message, inner)
+{
+    /// <summary>The message alone, because the stack trace would not help an operator.</summary>
+    public override string ToString() => Message;
 }

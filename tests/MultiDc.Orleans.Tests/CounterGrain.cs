@@ -1,0 +1,14 @@
+namespace MultiDc.OrleansApplications.Tests;
+
+public interface ICounterGrain : IGrainWithStringKey
+{
+    Task<int> AddAsync();
+}
+
+/// <summary>Needs no provider, so every silo of these tests can run it.</summary>
+public sealed class CounterGrain : Grain, ICounterGrain
+{
+    private int count;
+
+    public Task<int> AddAsync() => Task.FromResult(++count);
+}
