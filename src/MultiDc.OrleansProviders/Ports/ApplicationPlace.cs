@@ -25,7 +25,7 @@ internal sealed class ApplicationPlace(IServiceProvider services)
         ? table is MultiDcMembershipTable
         : services.GetService<IGatewayListProvider>() is MultiDcGatewayListProvider;
 
-    public bool HasGlobalGrains => services.GetRequiredService<IServiceProviderIsService>().IsService(typeof(ClusterDelivery));
+    public bool HasGlobalGrains => services.GetService<ClusterDelivery>() is not null;
 
     public ApplicationAccess Access => new(new ProviderConnection(services, Provider).Application ?? "default", Provider.Keyspace);
 

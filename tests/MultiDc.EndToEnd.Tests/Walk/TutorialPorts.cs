@@ -143,6 +143,10 @@ internal sealed class TutorialPorts(Newcomer newcomer) : IDisposable
     {
         await TryStrangersAsync(port);
         await RequireRefusalAsync(port, Blog, "who is no client of application 'shop'");
+
+        // MultiDc knows only the root, so it finds this user only if the application passes the intermediate CA on.
+        var ofTeam = otherAuthority.OfClientUnder(newcomer.PathOf("prod/certs/ca-key.pem"), "blog");
+        await RequireRefusalAsync(port, ofTeam, "user 'blog', who is no client");
     }
 
     // The relay sends its version to a peer that it accepts, and reads nothing before that.

@@ -39,10 +39,15 @@ public static class PortProbe
         TargetHost = "localhost",
         AllowTlsResume = false,
         RemoteCertificateValidationCallback = static (_, _, _, _) => true,
-        ClientCertificateContext = certificateFile is null
-            ? null
-            : SslStreamCertificateContext.Create(X509Certificate2.CreateFromPemFile(certificateFile), null, offline: true),
+        ClientCertificateContext = certificateFile is null ? null : ContextOf(certificateFile),
     };
+
+    private static SslStreamCertificateContext ContextOf(string file)
+    {
+        var chain = new X509Certificate2Collection();
+        chain.ImportFromPemFile(file);
+        return SslStreamCertificateContext.Create(X509Certificate2.CreateFromPemFile(file), [.. chain.Skip(1)], offline: true);
+    }
 
     private static async Task<string> GreetAsync(Stream stream, Func<CancellationToken, Task> begin)
     {

@@ -55,6 +55,16 @@ public sealed class TestCertificates : IDisposable
     public string OfClient(string user, DateTimeOffset from, DateTimeOffset until) =>
         Write(user, issuer.IssueForClient(user, from + CertificateIssuer.Backdated, until - from - CertificateIssuer.Backdated));
 
+    /// <summary>The file of a client's certificate, with the new intermediate CA that has issued it under another root.</summary>
+    public string OfClientUnder(string rootKeyFile, string user)
+    {
+        var (now, day) = (DateTimeOffset.UtcNow, TimeSpan.FromDays(1));
+        var intermediate = new CertificateIssuer(X509Certificate2.CreateFromPemFile(rootKeyFile)).CreateIntermediate("team", now, day);
+        var path = Write(user, intermediate.IssueForClient(user, now, day));
+        File.AppendAllText(path, intermediate.Authority.ExportCertificatePem());
+        return path;
+    }
+
     /// <summary>The file of a certificate that has the name of silos, but is only for clients.</summary>
     public string OfPretender(string datacenter)
     {
