@@ -44,16 +44,20 @@ internal sealed class TutorialPorts(Newcomer newcomer) : IDisposable
             checks[$"tcp 127.{i + 1}.0.5:8090"] = TryConsoleAsync;
         }
 
+        // The sample's own HTTP routes. Authenticating their callers is the application's job, as the tutorial says.
+        string[] ofSample = ["tcp 127.1.0.6:5080", "tcp 127.2.0.6:5080"];
+        string[] open = [.. newcomer.FindProcesses().SelectMany(ProcessPorts.Of)];
         foreach (var address in new[] { "127.1.0.6", "127.2.0.6" })
         {
             checks[$"tcp {address}:11111"] = TryApplicationSiloPortAsync;
             checks[$"tcp {address}:30000"] = TryApplicationGatewayAsync;
-            checks[$"tcp {address}:12111"] = TryRelayAsync;
+
+            // On a loopback address, the relay chooses a free port.
+            var others = open.Except(checks.Keys).Except(ofSample);
+            checks[Assert.Single(others, port => port.StartsWith($"tcp {address}:", StringComparison.Ordinal))] = TryRelayAsync;
         }
 
-        // The sample's own HTTP routes. Authenticating their callers is the application's job, as the tutorial says.
-        string[] ofSample = ["tcp 127.1.0.6:5080", "tcp 127.2.0.6:5080"];
-        Assert.Equal(checks.Keys.Concat(ofSample).Order(), newcomer.FindProcesses().SelectMany(ProcessPorts.Of).Order());
+        Assert.Equal(checks.Keys.Concat(ofSample).Order(), open.Order());
         foreach (var (port, check) in checks)
         {
             await check(IPEndPoint.Parse(port["tcp ".Length..]));
