@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Hosting;
 using MultiDc.Client;
 using MultiDc.Client.Hosting;
 using MultiDc.Client.Integrations;
@@ -17,7 +18,7 @@ public abstract class MultiDcApplicationOptions
 
     /// <summary>
     /// The application's name, which is the first part of every key. Processes with the same name share their data. Null: the setting
-    /// <c>MultiDc:Application</c>, or else <c>default</c>.
+    /// <c>MultiDc:Application</c>. Only the environment <c>Development</c> has a default name, <c>default</c>.
     /// </summary>
     public string? Application { get; set; }
 
@@ -30,9 +31,10 @@ public abstract class MultiDcApplicationOptions
     /// <summary>Takes <see cref="ConnectionString"/> from the setting <c>ConnectionStrings:NAME</c>.</summary>
     public string? ConnectionName { get; set; }
 
-    internal void Complete(IConfiguration? configuration)
+    internal void Complete(IConfiguration? configuration, IHostEnvironment? environment)
     {
-        Application = ApplicationKeys.NameOf(Application, configuration);
+        SettingsFile.Import(configuration);
+        Application = ApplicationKeys.NameOf(Application, configuration, environment);
         ServiceKey = ServiceKey is "" ? null : ServiceKey;
         ConnectionString = ApplicationKeys.ConnectionOf(ConnectionString, ConnectionName, configuration);
     }
@@ -42,6 +44,8 @@ public abstract class MultiDcApplicationOptions
     internal IMultiDcClient ClientIn(IServiceProvider services) => services.GetMultiDcClient(ServiceKey, ConnectionString);
 
     internal MultiDcKeyspace KeyspaceIn(IServiceProvider services) => ClientIn(services).Keyspace(Keyspace);
+
+    internal NeededPermission PermissionFor(IServiceProvider services, string key) => new(ClientIn(services), Keyspace, Application!, key);
 }
 
 /// <summary>The options of the distributed cache.</summary>

@@ -15,12 +15,14 @@ using MultiDc.AspNetCore.Singletons;
 using MultiDc.Client;
 using MultiDc.Client.Hosting;
 using MultiDc.Client.Integrations;
+using MultiDc.Client.Locks;
 
 namespace MultiDc.AspNetCore;
 
 /// <summary>
 /// Keeps the shared state of a web farm in MultiDc. Each part uses the host's client. If the host has none, it gets one from its
-/// configuration.
+/// configuration, or from the file in <c>MultiDc:Orleans:SettingsFile</c>. Outside development, each part needs the application's name. A
+/// host whose user lacks a permission does not start.
 /// </summary>
 public static class MultiDcAspNetCoreExtensions
 {
@@ -33,8 +35,8 @@ public static class MultiDcAspNetCoreExtensions
     /// Prerequisites: a connection to MultiDc, such as the connection string <c>ConnectionStrings:multidc</c>. The keyspace must exist.
     /// </para>
     /// <para>
-    /// Defaults: the keyspace <c>default</c>, and the application name in <c>MultiDc:Application</c>, or else <c>default</c>. Reads are
-    /// linearizable, unless you set <see cref="MultiDcCacheOptions.MaxStaleness"/>.
+    /// Defaults: the keyspace <c>default</c>, and the application name in <c>MultiDc:Application</c>, which is required outside
+    /// development. Reads are linearizable, unless you set <see cref="MultiDcCacheOptions.MaxStaleness"/>.
     /// </para>
     /// </remarks>
     /// <param name="services">The application's services.</param>
@@ -52,6 +54,11 @@ public static class MultiDcAspNetCoreExtensions
         {
             var options = provider.GetRequiredService<IOptions<MultiDcCacheOptions>>().Value;
             return new MultiDcCache(options.KeyspaceIn(provider), options, TimeOf(provider), LoggerOf<MultiDcCache>(provider));
+        });
+        PermissionCheck.Add(services, static provider =>
+        {
+            var options = provider.GetRequiredService<IOptions<MultiDcCacheOptions>>().Value;
+            return options.PermissionFor(provider, MultiDcCache.PrefixOf(options));
         });
         services.AddSingleton<IDistributedCache>(static provider => provider.GetRequiredService<MultiDcCache>());
         services.AddSingleton<IBufferDistributedCache>(static provider => provider.GetRequiredService<MultiDcCache>());
@@ -85,11 +92,12 @@ public static class MultiDcAspNetCoreExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         AddOptions(builder.Services, Options.DefaultName, configure);
-        builder.Services.AddOptions<MultiDcDataProtectionOptions>().Validate<IServiceProvider>(
-            static (options, provider) =>
-                options.Application != ApplicationKeys.Unnamed || provider.GetService<IHostEnvironment>()?.IsDevelopment() != false,
-            "MultiDc: the application has no name, so it would share its DataProtection keys with others, and accept their cookies. " +
-            $"Set the option Application or the setting {ApplicationKeys.Setting}, to the same name in all datacenters");
+        PermissionCheck.Add(builder.Services, static provider =>
+        {
+            var options = provider.GetRequiredService<IOptions<MultiDcDataProtectionOptions>>().Value;
+            var createsKeys = provider.GetRequiredService<IOptions<KeyManagementOptions>>().Value.AutoGenerateKeys;
+            return options.PermissionFor(provider, MultiDcXmlRepository.PrefixOf(options.Application!)) with { Writes = createsKeys };
+        });
         builder.Services.AddOptions<KeyManagementOptions>().Configure<IServiceProvider, IOptions<MultiDcDataProtectionOptions>>(
             static (keys, provider, options) => keys.XmlRepository = new MultiDcXmlRepository(
                 options.Value.KeyspaceIn(provider), options.Value.Application!, LoggerOf<MultiDcXmlRepository>(provider)));
@@ -104,14 +112,14 @@ public static class MultiDcAspNetCoreExtensions
     /// <remarks>
     /// <para>
     /// Each start creates a new <typeparamref name="TService"/> in a new scope. If its constructor takes a
-    /// <see cref="Client.Locks.IHeldLock"/>, it gets the lock that holds the place, for writes that a paused process must not make.
+    /// <see cref="IHeldLock"/>, it gets the lock that holds the place, for writes that a paused process must not make.
     /// </para>
     /// <para>
     /// Prerequisites: a connection to MultiDc, such as the connection string <c>ConnectionStrings:multidc</c>. The keyspace must exist.
     /// </para>
     /// <para>
-    /// Defaults: the keyspace <c>default</c>, and the application name in <c>MultiDc:Application</c>, or else <c>default</c>. If the
-    /// process that runs the service fails, another one takes over after about 10 seconds
+    /// Defaults: the keyspace <c>default</c>, and the application name in <c>MultiDc:Application</c>, which is required outside
+    /// development. If the process that runs the service fails, another one takes over after about 10 seconds
     /// (<see cref="MultiDcSingletonOptions.TimeToLive"/>).
     /// </para>
     /// </remarks>
@@ -138,6 +146,11 @@ public static class MultiDcAspNetCoreExtensions
         }
 
         AddOptions(services, name, configure);
+        PermissionCheck.Add(services, provider =>
+        {
+            var options = provider.GetRequiredService<IOptionsMonitor<MultiDcSingletonOptions>>().Get(name);
+            return options.PermissionFor(provider, MultiDcLocks.KeyOf(SingletonRunner.LockNameOf(options, name)));
+        });
         services.AddKeyedSingleton(name, (provider, _) => new SingletonRunner(
             name,
             typeof(TService),
@@ -161,8 +174,9 @@ public static class MultiDcAspNetCoreExtensions
     /// Prerequisites: a connection to MultiDc, such as the connection string <c>ConnectionStrings:multidc</c>. The keyspace must exist.
     /// </para>
     /// <para>
-    /// Defaults: the keyspace <c>default</c>, and the application name in <c>MultiDc:Application</c>, or else <c>default</c>. The call
-    /// waits up to 30 seconds for the settings, and then throws, unless you set <see cref="MultiDcConfigurationOptions.Optional"/>.
+    /// Defaults: the keyspace <c>default</c>, and the application name in <c>MultiDc:Application</c>, which is required outside
+    /// development. The call waits up to 30 seconds for the settings, and then throws, unless you set
+    /// <see cref="MultiDcConfigurationOptions.Optional"/>.
     /// </para>
     /// </remarks>
     /// <param name="builder">The host's builder.</param>
@@ -179,7 +193,7 @@ public static class MultiDcAspNetCoreExtensions
         this IHostApplicationBuilder builder, Action<MultiDcConfigurationOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        var options = ConfigurationOptionsOf(configure, builder.Configuration);
+        var options = ConfigurationOptionsOf(configure, builder);
         var settings = new MultiDcSettings(options);
         settings.LoadFirst(() => StartingClient.ReadAsync(builder, options, settings.ReadAtStartAsync));
         builder.Configuration.Add(new SettingsSource(() => settings));
@@ -194,10 +208,13 @@ public static class MultiDcAspNetCoreExtensions
     /// configuration is disposed of.
     /// </summary>
     /// <remarks>
-    /// <para>Prerequisites: a client, for example from <c>MultiDcConnection.ConnectAsync</c>. The keyspace must exist.</para>
     /// <para>
-    /// Defaults: the keyspace and the application name are both <c>default</c>. <c>Build</c> waits up to 30 seconds for the settings, and
-    /// then throws, unless you set <see cref="MultiDcConfigurationOptions.Optional"/>.
+    /// Prerequisites: a client, for example from <c>MultiDcConnection.ConnectAsync</c>, and the option
+    /// <see cref="MultiDcApplicationOptions.Application"/>. The keyspace must exist.
+    /// </para>
+    /// <para>
+    /// Defaults: the keyspace <c>default</c>. <c>Build</c> waits up to 30 seconds for the settings, and then throws, unless you set
+    /// <see cref="MultiDcConfigurationOptions.Optional"/>.
     /// </para>
     /// </remarks>
     /// <param name="builder">The configuration's builder.</param>
@@ -225,17 +242,18 @@ public static class MultiDcAspNetCoreExtensions
         services.TryAddMultiDcClient();
         services.AddOptions<TOptions>(name)
             .Configure(options => configure?.Invoke(options))
-            .PostConfigure<IServiceProvider>(static (options, provider) => options.Complete(provider.GetService<IConfiguration>()))
+            .PostConfigure<IServiceProvider>(static (options, provider) =>
+                options.Complete(provider.GetService<IConfiguration>(), provider.GetService<IHostEnvironment>()))
             .ValidateOnStart();
         services.AddSingleton<IValidateOptions<TOptions>>(new OptionRules<TOptions>(name, static options => options.Problems()));
     }
 
     private static MultiDcConfigurationOptions ConfigurationOptionsOf(
-        Action<MultiDcConfigurationOptions>? configure, IConfiguration? configuration)
+        Action<MultiDcConfigurationOptions>? configure, IHostApplicationBuilder? host)
     {
         var options = new MultiDcConfigurationOptions();
         configure?.Invoke(options);
-        options.Complete(configuration);
+        options.Complete(host?.Configuration, host?.Environment);
         return options.Problems().ToArray() is { Length: > 0 } problems
             ? throw new OptionsValidationException(Options.DefaultName, typeof(MultiDcConfigurationOptions), problems)
             : options;

@@ -7,10 +7,12 @@ namespace MultiDc.Medallion;
 /// <summary>Maps the library's names and time limits to MultiDc's locks.</summary>
 internal sealed class LockProvider(IMultiDcLocks locks, MultiDcLockProviderOptions options, TimeProvider time) : IDistributedLockProvider
 {
+    public static string PrefixOf(MultiDcLockProviderOptions options) => $"{options.Application}/lock/";
+
     public IDistributedLock CreateLock(string name)
     {
         ArgumentNullException.ThrowIfNull(name);
-        return new NamedLock(this, KeyText.Join($"{options.Application}/lock/", name, LockWait.MaxNameBytes));
+        return new NamedLock(this, KeyText.Join(PrefixOf(options), name, LockWait.MaxNameBytes));
     }
 
     // Not async: the library's callers expect this exception from the call, and a cancellation from the task.

@@ -1,6 +1,7 @@
 using Medallion.Threading;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using MultiDc.Client.Hosting;
 using MultiDc.Client.Integrations;
@@ -20,8 +21,8 @@ public static class MultiDcLockProviderExtensions
     /// Prerequisites: a connection to MultiDc, such as the connection string <c>ConnectionStrings:multidc</c>. The keyspace must exist.
     /// </para>
     /// <para>
-    /// Defaults: the keyspace <c>default</c>, and the application name in <c>MultiDc:Application</c>, or else <c>default</c>. A lock is
-    /// released about 10 seconds after its process fails (<see cref="MultiDcLockProviderOptions.TimeToLive"/>).
+    /// Defaults: the keyspace <c>default</c>, and the application name in <c>MultiDc:Application</c>, which is required outside
+    /// development. A lock is released about 10 seconds after its process fails (<see cref="MultiDcLockProviderOptions.TimeToLive"/>).
     /// </para>
     /// </remarks>
     /// <param name="services">The application's services.</param>
@@ -37,10 +38,17 @@ public static class MultiDcLockProviderExtensions
         services.TryAddMultiDcClient();
         services.AddOptions<MultiDcLockProviderOptions>()
             .Configure(options => configure?.Invoke(options))
-            .PostConfigure<IServiceProvider>(static (options, provider) => options.Complete(provider.GetService<IConfiguration>()))
+            .PostConfigure<IServiceProvider>(static (options, provider) =>
+                options.Complete(provider.GetService<IConfiguration>(), provider.GetService<IHostEnvironment>()))
             .ValidateOnStart();
         services.AddSingleton<IValidateOptions<MultiDcLockProviderOptions>>(
             new OptionRules<MultiDcLockProviderOptions>(Options.DefaultName, static options => options.Problems()));
+        PermissionCheck.Add(services, static provider =>
+        {
+            var options = provider.GetRequiredService<IOptions<MultiDcLockProviderOptions>>().Value;
+            var client = provider.GetMultiDcClient(options.ServiceKey, options.ConnectionString);
+            return new(client, options.Keyspace, options.Application!, MultiDcLocks.KeyOf(LockProvider.PrefixOf(options)));
+        });
         return services.AddSingleton<IDistributedLockProvider>(static provider =>
         {
             var options = provider.GetRequiredService<IOptions<MultiDcLockProviderOptions>>().Value;

@@ -1,5 +1,7 @@
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Hosting;
 using MultiDc.Client;
+using MultiDc.Client.Hosting;
 using MultiDc.Client.Integrations;
 
 namespace MultiDc.Medallion;
@@ -12,7 +14,7 @@ public sealed class MultiDcLockProviderOptions
 
     /// <summary>
     /// The application's name, which is the first part of every lock's name. Processes with the same name share their locks. Null: the
-    /// setting <c>MultiDc:Application</c>, or else <c>default</c>.
+    /// setting <c>MultiDc:Application</c>. Only the environment <c>Development</c> has a default name, <c>default</c>.
     /// </summary>
     public string? Application { get; set; }
 
@@ -28,9 +30,10 @@ public sealed class MultiDcLockProviderOptions
     /// <summary>How long a lock stays taken after its process dies or is cut off: 1 second to 24 hours. Default: 10 s.</summary>
     public TimeSpan TimeToLive { get; set; } = TimeSpan.FromSeconds(10);
 
-    internal void Complete(IConfiguration? configuration)
+    internal void Complete(IConfiguration? configuration, IHostEnvironment? environment)
     {
-        Application = ApplicationKeys.NameOf(Application, configuration);
+        SettingsFile.Import(configuration);
+        Application = ApplicationKeys.NameOf(Application, configuration, environment);
         ConnectionString = ApplicationKeys.ConnectionOf(ConnectionString, ConnectionName, configuration);
     }
 

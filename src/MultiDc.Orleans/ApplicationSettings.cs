@@ -1,5 +1,7 @@
 using System.Net;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Options;
+using MultiDc.Client.Hosting;
 using MultiDc.OrleansProviders.Applications;
 using MultiDc.OrleansProviders.Hosting;
 using MultiDc.OrleansProviders.Shared;
@@ -11,7 +13,6 @@ namespace MultiDc.OrleansApplications;
 internal sealed record ApplicationSettings(ApplicationLayout Layout, MultiDcApplicationOptions Options)
 {
     private const string Section = ApplicationLayout.Section;
-    private const string SettingsFileVariable = "MultiDc__Orleans__SettingsFile";
 
     /// <summary>False if the section was missing. Orleans shows an empty configuration to a silo that is added with AddOrleans.</summary>
     public bool HasSection { get; private init; }
@@ -27,7 +28,7 @@ internal sealed record ApplicationSettings(ApplicationLayout Layout, MultiDcAppl
         var options = Bind(configuration, configure);
         if (!string.IsNullOrEmpty(options.SettingsFile))
         {
-            SettingsFile.Import(options.SettingsFile, configuration);
+            Import(options.SettingsFile, configuration);
             options = Bind(configuration, configure);
             RequireAsConfigured(configuration, nameof(options.Keyspace), options.Keyspace);
             RequireAsConfigured(configuration, nameof(options.MembershipKeyspace), options.MembershipKeyspace);
@@ -71,6 +72,18 @@ internal sealed record ApplicationSettings(ApplicationLayout Layout, MultiDcAppl
         return LocalDatacenter.DescribeAmbiguity(configuration);
     }
 
+    private static void Import(string file, IConfiguration configuration)
+    {
+        try
+        {
+            SettingsFile.Import(file, configuration);
+        }
+        catch (OptionsValidationException exception)
+        {
+            throw Refuse(exception.Message);
+        }
+    }
+
     // Code must not contradict the settings file either.
     private static void RequireAsConfigured(IConfiguration configuration, string name, string? used)
     {
@@ -101,12 +114,7 @@ internal sealed record ApplicationSettings(ApplicationLayout Layout, MultiDcAppl
             throw Refuse(exception.Message);
         }
 
-        // A plain HostBuilder does not read environment variables. The empty configuration of AddOrleans cannot take the file's settings.
-        if (options.SettingsFile is null && (configuration is not IConfigurationRoot root || root.Providers.Any()))
-        {
-            options.SettingsFile = Environment.GetEnvironmentVariable(SettingsFileVariable);
-        }
-
+        options.SettingsFile ??= SettingsFile.Find(configuration);
         configure(options);
         return options;
     }

@@ -1,13 +1,17 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Text.Json;
 using System.Xml.Linq;
 using Medallion.Threading;
+using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.AspNetCore.DataProtection.KeyManagement;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
+using MultiDc.Client.Hosting;
 using MultiDc.Grains;
+using MultiDc.Medallion;
 using MultiDc.Server.Hosting;
 
 namespace MultiDc.AspNetCore.Tests;
@@ -122,15 +126,52 @@ public sealed partial class FarmTests(FarmCluster shared) : IClassFixture<FarmCl
         static void Web(MultiDcApplicationOptions options) => options.Keyspace = "web";
     }
 
-    [Fact]
-    public async Task A_user_cannot_use_another_application_and_is_told_the_remedy()
+    [Theory]
+    [InlineData("settings")]
+    [InlineData("cache")]
+    [InlineData("client")]
+    public async Task The_settings_file_is_all_that_a_web_application_needs(string first)
     {
-        var user = await cluster.AddUserAsync("blog", "default", "blog/");
-        await using var process = await WebProcess.StartAsync(
-            cluster.SettingsFor("dc2", user), "news", static builder => builder.Services.AddMultiDcCache());
-        var denied = await Assert.ThrowsAsync<MultiDcRejectedException>(() => process.Get<IDistributedCache>().GetAsync("a"));
-        Assert.Equal(RejectionReason.AccessDenied, denied.Reason);
-        Assert.Contains("multidc access grant", denied.Message);
+        var name = $"file-{first}";
+        var settings = cluster.SettingsFor("dc2", await cluster.AddUserAsync(name, "default", $"{name}/")).AsEnumerable()
+            .Append(new("MultiDc:Application", name)).Where(static one => one.Value is not null).ToDictionary();
+        using var folder = new TemporaryFolder();
+        var file = folder.File("multidc.json", JsonSerializer.Serialize(settings));
+        var onlyFile = new ConfigurationBuilder().AddCommandLine([$"MultiDc:Orleans:SettingsFile={file}"]).Build();
+
+        await using var process = await WebProcess.StartAsync(onlyFile, "", builder =>
+        {
+            _ = first switch
+            {
+                "settings" => builder.AddMultiDcConfiguration(),
+                "client" => builder.AddMultiDcClient(),
+                _ => builder,
+            };
+            builder.Services.AddMultiDcCache().AddMultiDcLockProvider().AddDataProtection().PersistKeysToMultiDc();
+        });
+
+        var browser = new CookieContainer();
+        await process.AskAsync(browser, "/login");
+        Assert.Equal("ada:tea", await process.AskAsync(browser, "/cart?add=tea"));
+        Assert.Equal(1, await cluster.ClientIn("dc2").Keyspace("default").CountAsync($"{name}/cache/"));
+        Assert.False(process.Log.Has(6440));
+    }
+
+    [Fact]
+    public async Task A_missing_permission_stops_the_start_and_the_remedy_names_the_prefix()
+    {
+        var settings = cluster.SettingsFor("dc2", await cluster.AddUserAsync("blog", "default", "blog/"));
+        await RefusedAsync("write", static builder => builder.Services.AddMultiDcCache());
+        await RefusedAsync("write", static builder => builder.Services.AddDataProtection().PersistKeysToMultiDc());
+        await RefusedAsync("write", static builder => builder.Services.AddMultiDcLockProvider());
+        await RefusedAsync("write", static builder => builder.Services.AddMultiDcSingletonService<PageExamples.Mailer>("mail"));
+        await RefusedAsync("read", static builder => builder.AddMultiDcConfiguration());
+
+        async Task RefusedAsync(string right, Action<WebApplicationBuilder> configure)
+        {
+            var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => WebProcess.StartAsync(settings, "news", configure));
+            Assert.Contains($"multidc access grant blog {right} default --prefix news/", refusal.Message);
+        }
     }
 
     [Fact]
@@ -139,7 +180,7 @@ public sealed partial class FarmTests(FarmCluster shared) : IClassFixture<FarmCl
         // The port is this test's, and nobody listens.
         using var port = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         port.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        var builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(new());
+        var builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = "Development" });
         builder.Configuration["ConnectionStrings:multidc"] = $"{port.LocalEndPoint}";
 
         var away = Assert.Throws<InvalidOperationException>(
@@ -151,7 +192,7 @@ public sealed partial class FarmTests(FarmCluster shared) : IClassFixture<FarmCl
     [Fact]
     public void A_silo_does_not_wait_for_itself()
     {
-        var builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(new());
+        var builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = "Development" });
         builder.UseOrleans(static silo => silo.UseMultiDc(static options =>
         {
             (options.Datacenter, options.DataFolder) = ("dc1", Path.Combine(AppContext.BaseDirectory, "unused"));

@@ -1,6 +1,7 @@
 using Medallion.Threading;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.Extensions.Caching.Distributed;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using MultiDc.Medallion;
@@ -14,13 +15,16 @@ public sealed class OptionsTests : IDisposable
     public void Dispose() => farm.Dispose();
 
     [Theory]
-    [InlineData("code", "setting", "code")]
-    [InlineData(null, "setting", "setting")]
-    [InlineData(null, null, "default")]
-    public async Task The_application_begins_every_key(string? option, string? setting, string expected)
+    [InlineData("code", "setting", "Production", "code")]
+    [InlineData(null, "setting", "Production", "setting")]
+    [InlineData(null, "default", "Production", "default")]
+    [InlineData(null, null, "Development", "default")]
+    public async Task The_application_begins_every_key(string? option, string? setting, string environment, string expected)
     {
-        var process = farm.Build(host =>
+        var process = await farm.StartAsync(host =>
         {
+            host.Environment.EnvironmentName = environment;
+            host.Services.AddDataProtection().DisableAutomaticKeyGeneration().PersistKeysToMultiDc(o => o.Application = option);
             host.Configuration["MultiDc:Application"] = setting;
             host.Services.AddMultiDcCache(o => o.Application = option).AddMultiDcLockProvider(o => o.Application = option);
         });
@@ -63,11 +67,6 @@ public sealed class OptionsTests : IDisposable
         await RefusedAsync("ConnectionStrings:x", static host => host.Services.AddMultiDcCache(static o => o.ConnectionName = "x"));
         await RefusedAsync(
             "Application", static host => host.Services.AddDataProtection().PersistKeysToMultiDc(static o => o.Application = "{a}"));
-        await RefusedAsync("has no name", static host =>
-        {
-            host.Configuration["MultiDc:Application"] = null;
-            host.Services.AddDataProtection().PersistKeysToMultiDc();
-        });
         await RefusedAsync("TimeToLive", static host => host.Services.AddMultiDcLockProvider(static o => o.TimeToLive = TimeSpan.Zero));
         await RefusedAsync(
             "TimeToLive", static host => host.Services.AddMultiDcSingletonService<Idle>("a", static o => o.TimeToLive = TimeSpan.MaxValue));
@@ -77,12 +76,60 @@ public sealed class OptionsTests : IDisposable
             Assert.Contains(text, (await Assert.ThrowsAsync<OptionsValidationException>(() => farm.StartAsync(configure))).Message);
     }
 
+    [Theory]
+    [InlineData("cache")]
+    [InlineData("keys")]
+    [InlineData("locks")]
+    [InlineData("singleton")]
+    [InlineData("settings")]
+    [InlineData("settings without a host")]
+    public async Task Outside_development_no_feature_starts_without_a_name(string feature)
+    {
+        var refusal = await Assert.ThrowsAsync<OptionsValidationException>(() => farm.StartAsync(host =>
+        {
+            host.Configuration["MultiDc:Application"] = null;
+            Add(host, feature);
+        }));
+
+        Assert.Contains("has no name", refusal.Message);
+        Assert.Empty(await farm.KeysAsync());
+    }
+
+    [Theory]
+    [InlineData("cache")]
+    [InlineData("keys")]
+    [InlineData("locks")]
+    [InlineData("singleton")]
+    [InlineData("settings")]
+    public async Task No_feature_starts_if_the_configuration_contradicts_the_settings_file(string feature)
+    {
+        using var folder = new TemporaryFolder();
+        var file = folder.File("multidc.json", """{ "MultiDc": { "Application": "bank" } }""");
+        var refusal = await Assert.ThrowsAsync<OptionsValidationException>(() => farm.StartAsync(host =>
+        {
+            host.Configuration["MultiDc:Orleans:SettingsFile"] = file;
+            Add(host, feature);
+        }));
+
+        Assert.Contains("('shop' and 'bank')", refusal.Message);
+    }
+
     [Fact]
     public void Two_singleton_services_cannot_share_a_name()
     {
         var services = new ServiceCollection().AddMultiDcSingletonService<Idle>("a").AddMultiDcSingletonService<Idle>("b");
         Assert.Contains("Rename", Assert.Throws<ArgumentException>(() => services.AddMultiDcSingletonService<Idle>("a")).Message);
     }
+
+    private object Add(HostApplicationBuilder host, string feature) => feature switch
+    {
+        "cache" => host.Services.AddMultiDcCache(),
+        "keys" => host.Services.AddDataProtection().PersistKeysToMultiDc(),
+        "locks" => host.Services.AddMultiDcLockProvider(),
+        "singleton" => host.Services.AddMultiDcSingletonService<Idle>("idle"),
+        "settings" => host.AddMultiDcConfiguration(),
+        _ => new ConfigurationBuilder().AddMultiDc(farm.MultiDc.Client),
+    };
 
     private sealed class Idle : BackgroundService
     {

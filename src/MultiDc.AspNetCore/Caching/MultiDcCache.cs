@@ -17,13 +17,15 @@ internal sealed partial class MultiDcCache(MultiDcKeyspace keyspace, MultiDcCach
     private const int MaxBackgroundBytes = 16 * 1024 * 1024;
     private const int OverheadOfSlide = 4096;
 
-    private readonly string prefix = $"{options.Application}/cache/";
+    private readonly string prefix = PrefixOf(options);
     private readonly EntryReaders readers = new();
     private readonly RecentReads recent = new();
     private readonly MultiDcKeyspace reader =
         keyspace.WithReadLevel(options.MaxStaleness is { } bound ? ReadLevel.BoundedStaleness(bound) : ReadLevel.Linearizable);
 
     private long backgroundBytes;
+
+    public static string PrefixOf(MultiDcCacheOptions options) => $"{options.Application}/cache/";
 
     public byte[]? Get(string key) => Blocking.Wait(() => GetAsync(key));
 

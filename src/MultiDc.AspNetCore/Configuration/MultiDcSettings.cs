@@ -42,8 +42,20 @@ internal partial class MultiDcSettings(MultiDcConfigurationOptions options) : Co
         }
     }
 
-    public Task ReadAtStartAsync(IMultiDcClient client) =>
-        ReadAsync(client.Keyspace(options.Keyspace).WithTimeout(options.StartTimeout), CancellationToken.None);
+    public async Task ReadAtStartAsync(IMultiDcClient client)
+    {
+        try
+        {
+            await ReadAsync(client.Keyspace(options.Keyspace).WithTimeout(options.StartTimeout), CancellationToken.None)
+                .ConfigureAwait(false);
+        }
+        catch (MultiDcRejectedException denial) when (denial.Reason == RejectionReason.AccessDenied)
+        {
+            var permission = new NeededPermission(client, options.Keyspace, options.Application!, prefix) { Writes = false };
+            var advice = await permission.DescribeDenialAsync(CancellationToken.None).ConfigureAwait(false);
+            throw new MultiDcRejectedException(denial.Reason, advice);
+        }
+    }
 
     /// <summary>Reloads the settings after each change, until it is stopped. While they cannot be read, the last ones stay.</summary>
     public async Task FollowAsync(IMultiDcClient client, TimeProvider time, ILogger logger, CancellationToken stopping)

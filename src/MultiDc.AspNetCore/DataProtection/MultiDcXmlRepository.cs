@@ -16,13 +16,15 @@ namespace MultiDc.AspNetCore.DataProtection;
 /// </summary>
 internal sealed partial class MultiDcXmlRepository(MultiDcKeyspace keyspace, string application, ILogger logger) : IDeletableXmlRepository
 {
-    private readonly string prefix = $"{application}/{{keys}}/";
+    private readonly string prefix = PrefixOf(application);
     private readonly string elementPrefix = $"{application}/{{keys}}/v1/";
 
     // It sorts before the elements. So a scan of several pages never sees a revision of it whose element it has missed.
     private readonly string newestKey = $"{application}/{{keys}}/newest";
 
     private volatile bool hasSeenNoKey;
+
+    public static string PrefixOf(string application) => $"{application}/{{keys}}/";
 
     public IReadOnlyCollection<XElement> GetAllElements()
     {

@@ -18,9 +18,12 @@ internal sealed partial class SingletonRunner(
     string name, Type serviceType, IServiceProvider services, MultiDcSingletonOptions options, TimeProvider time, ILogger logger)
     : BackgroundService
 {
-    private readonly string lockName = KeyText.Join($"{options.Application}/singleton/", name, LockWait.MaxNameBytes);
+    private readonly string lockName = LockNameOf(options, name);
     private readonly IMultiDcLocks locks = services.GetMultiDcLocks(options.ServiceKey, options.ConnectionString)
         .With(new() { Keyspace = options.Keyspace, TimeToLive = options.TimeToLive });
+
+    public static string LockNameOf(MultiDcSingletonOptions options, string name) =>
+        KeyText.Join($"{options.Application}/singleton/", name, LockWait.MaxNameBytes);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {

@@ -18,6 +18,12 @@ internal static class ClientConfiguration
     /// <summary>The section <c>MultiDc</c> and the code. If they name no datacenter: the default string, or else the local silo.</summary>
     public static MultiDcClientOptions OfDefault(IConfiguration configuration, Action<MultiDcClientOptions>? configure)
     {
+        // Only if this configuration names the file. The environment's file is for hosts, and this may be a configuration of its own.
+        if (configuration[SettingsFile.Setting] is { Length: > 0 } file)
+        {
+            SettingsFile.Import(file, configuration);
+        }
+
         var options = new MultiDcClientOptions();
         options.Ignored = ClientSection.Bind(configuration, options);
         LastWord.Configure(options, configure);

@@ -26,11 +26,13 @@ internal sealed class HostClients(IServiceProvider host) : IAsyncDisposable, IDi
         }
     }
 
-    public IMultiDcClient OfConfiguration() => Get("", ReadConfiguration());
+    public IMultiDcClient OfConfiguration() => Get("", ReadConfiguration);
 
     public MultiDcClientOptions ReadConfiguration()
     {
-        var options = ClientConfiguration.OfDefault(host.GetService<IConfiguration>() ?? new ConfigurationBuilder().Build(), null);
+        var configuration = host.GetService<IConfiguration>() ?? new ConfigurationBuilder().Build();
+        SettingsFile.Import(configuration);
+        var options = ClientConfiguration.OfDefault(configuration, null);
         if (options.IsLocalByDefault && host.GetServices<KeyedClientName>().FirstOrDefault() is { } keyed)
         {
             throw MultiDcClientServices.Invalid(
@@ -40,7 +42,7 @@ internal sealed class HostClients(IServiceProvider host) : IAsyncDisposable, IDi
         return options;
     }
 
-    public IMultiDcClient OfString(string connectionString) => Get(connectionString, MultiDcClientOptions.Parse(connectionString));
+    public IMultiDcClient OfString(string connectionString) => Get(connectionString, () => MultiDcClientOptions.Parse(connectionString));
 
     public MultiDcLocks LocksOf(IMultiDcClient client)
     {
@@ -57,13 +59,14 @@ internal sealed class HostClients(IServiceProvider host) : IAsyncDisposable, IDi
 
     public void Dispose() => End().ForEach(static client => client.Dispose());
 
-    private IMultiDcClient Get(string key, MultiDcClientOptions options)
+    private IMultiDcClient Get(string key, Func<MultiDcClientOptions> readOptions)
     {
         lock (access)
         {
             ObjectDisposedException.ThrowIf(isDisposed, typeof(IMultiDcClient));
             if (!clients.TryGetValue(key, out var known))
             {
+                var options = readOptions();
                 MultiDcClientServices.RequireOutside(options);
                 clients[key] = known = SeparateClient.In(host, options, key.Length == 0 ? null : $"connection-{clients.Count + 1}");
             }

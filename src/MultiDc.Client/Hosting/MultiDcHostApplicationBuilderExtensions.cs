@@ -39,6 +39,7 @@ public static class MultiDcHostApplicationBuilderExtensions
         this IHostApplicationBuilder builder, Action<MultiDcClientOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
+        SettingsFile.Import(builder.Configuration);
         builder.Services.AddMultiDcClient(builder.Configuration, configure);
         MultiDcHealthChecksBuilderExtensions.TryAdd(builder.Services, "multidc", MultiDcHealthChecksBuilderExtensions.Create);
         return builder;

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Hosting;
 using MultiDc.Grains;
 
 namespace MultiDc.Client.Integrations;
@@ -10,9 +11,21 @@ internal static class ApplicationKeys
 
     public const string Unnamed = "default";
 
-    /// <summary>The name from the code, otherwise from the configuration.</summary>
-    public static string NameOf(string? option, IConfiguration? configuration) =>
-        option is { Length: > 0 } ? option : configuration?[Setting] is { Length: > 0 } setting ? setting : Unnamed;
+    /// <summary>The name from the code, otherwise from the configuration. Only development has a default; elsewhere it is null.</summary>
+    public static string? NameOf(string? option, IConfiguration? configuration, IHostEnvironment? environment)
+    {
+        if (option is { Length: > 0 })
+        {
+            return option;
+        }
+
+        if (configuration?[Setting] is { Length: > 0 } setting)
+        {
+            return setting;
+        }
+
+        return environment?.IsDevelopment() == true ? Unnamed : null;
+    }
 
     /// <summary>The connection string from the code, otherwise the named one of the configuration. Null if there is none.</summary>
     public static string? ConnectionOf(string? option, string? name, IConfiguration? configuration) =>
@@ -33,7 +46,13 @@ internal static class ApplicationKeys
             yield return $"MultiDc: the option Keyspace is '{keyspace}'. Use {Names.Rule}, and no keyspace of the system";
         }
 
-        if (application is not { Length: > 0 and <= Names.MaxLength }
+        if (application is null)
+        {
+            yield return "MultiDc: the application has no name, so it would share its keys with other applications. " +
+                $"Set the option Application or the setting {Setting}, to the same name in all datacenters. " +
+                $"To keep the keys that it has written without a name, use the name '{Unnamed}'";
+        }
+        else if (application is not { Length: > 0 and <= Names.MaxLength }
             || !application.All(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_'))
         {
             yield return $"MultiDc: the option Application, or the setting {Setting}, is '{application}'. " +

@@ -14,31 +14,8 @@ internal sealed class ReadableKeys(IMultiDcClient client, CallerReport? caller)
     public string User => caller?.User ?? "";
 
     /// <exception cref="MultiDcException">No datacenter answers.</exception>
-    public static async Task<ReadableKeys> OfAsync(IMultiDcClient client, CancellationToken cancellationToken)
-    {
-        if (client.Links is not { } links)
-        {
-            return new(client, null);
-        }
-
-        var cause = "no datacenter is connected";
-        foreach (var datacenter in links.Datacenters.OrderBy(one => one != links.Local))
-        {
-            if (links.TryGetLink(datacenter, out var link) && link.IsUp && link.TryGetGrain<IAccessGrain>(datacenter.Value, out var grain))
-            {
-                try
-                {
-                    return new(client, await grain.DescribeCallerAsync().WaitAsync(cancellationToken).ConfigureAwait(false));
-                }
-                catch (Exception exception) when (exception is TimeoutException or OrleansException)
-                {
-                    cause = exception.Message;
-                }
-            }
-        }
-
-        throw new MultiDcRejectedException(RejectionReason.Unavailable, $"the user's permissions cannot be read: {cause}");
-    }
+    public static async Task<ReadableKeys> OfAsync(IMultiDcClient client, CancellationToken cancellationToken) =>
+        new(client, await Client.Integrations.Callers.DescribeAsync(client, cancellationToken).ConfigureAwait(false));
 
     public bool MayRead(string keyspace, string prefix) =>
         caller is not { Mode: not AccessMode.Off, IsAdministrator: false } || caller.Roles.Any(role =>

@@ -41,7 +41,7 @@ internal sealed class ProviderConnection(IServiceProvider services, MultiDcProvi
 
     /// <summary>True if options or configuration say where MultiDc is.</summary>
     public bool IsConfigured =>
-        options.ServiceKey is not (null or "") || FindConnectionString() is not null
+        options.ServiceKey is not (null or "") || FindConnectionString() is not null || SettingsFile.Find(configuration) is { Length: > 0 }
         || configuration?.GetConnectionString("multidc") is not null || configuration?.GetSection("MultiDc:Datacenters").Exists() == true;
 
     /// <summary>Scans page by page, so the keys need not fit into memory.</summary>

@@ -19,13 +19,11 @@ internal sealed record SiloSettings(MultiDcOptions Options, MultiDcClientOptions
     /// <summary>The settings that had no value in the configuration.</summary>
     internal IReadOnlyList<DoubtfulSetting> DoubtfulSettings { get; private init; } = [];
 
-    /// <summary>True if the configuration has a connection string that this silo does not use, because it runs for development.</summary>
-    internal bool IgnoresConnectionString { get; private init; }
-
     /// <summary>Reads the section. <paramref name="configure"/> can override it.</summary>
     /// <exception cref="OptionsValidationException">The options are not valid. The exception lists all problems.</exception>
     public static SiloSettings Read(IConfiguration configuration, Action<MultiDcOptions> configure)
     {
+        RequireNoOtherSystem(configuration);
         var (options, client) = (new MultiDcOptions(), new MultiDcClientOptions());
         var section = configuration.GetSection("MultiDc");
         Require(Bind(section, options, typeof(MultiDcClientOptions)));
@@ -63,7 +61,6 @@ internal sealed record SiloSettings(MultiDcOptions Options, MultiDcClientOptions
         return new(options, client, isForDevelopment)
         {
             DoubtfulSettings = [.. doubtful],
-            IgnoresConnectionString = isForDevelopment && configuration.GetConnectionString(ClientConfiguration.DefaultName) is not null,
         };
     }
 
@@ -89,6 +86,19 @@ internal sealed record SiloSettings(MultiDcOptions Options, MultiDcClientOptions
         return problems;
 
         long? IfGiven(string name, long? bytes) => string.IsNullOrWhiteSpace(section[name]) ? null : bytes;
+    }
+
+    // The silo's own client would take the writes that were meant for that system.
+    private static void RequireNoOtherSystem(IConfiguration configuration)
+    {
+        foreach (var setting in new[] { $"ConnectionStrings:{ClientConfiguration.DefaultName}", SettingsFile.Setting })
+        {
+            if (!string.IsNullOrEmpty(configuration[setting]))
+            {
+                Require([$"{setting} names a system, but this silo calls UseMultiDc() and would store the data itself. To use that system, "
+                    + "remove the call. To host MultiDc here, remove the setting"]);
+            }
+        }
     }
 
     // Each of these settings counts, and a folder in the configuration. Otherwise a silo that has lost a part of its configuration would

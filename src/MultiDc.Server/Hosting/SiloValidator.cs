@@ -36,11 +36,6 @@ internal sealed partial class SiloValidator(
             LogForDevelopment(logger, settings.Options.Datacenter, settings.Options.DataFolder);
         }
 
-        if (settings.IgnoresConnectionString)
-        {
-            LogIgnoredConnectionString(logger);
-        }
-
         ports.RequireSecurity();
         if (settings.Options.Insecure)
         {
@@ -87,12 +82,6 @@ internal sealed partial class SiloValidator(
         1125, LogLevel.Warning,
         "MultiDc is not configured. This silo runs for development, as the only silo of datacenter {Datacenter}. Its data is in {Folder}")]
     private static partial void LogForDevelopment(ILogger logger, string datacenter, string folder);
-
-    [LoggerMessage(
-        6801, LogLevel.Warning,
-        "This silo ignores ConnectionStrings:multidc, and stores its data only in a local folder, because it calls UseMultiDc(). To use "
-        + "the system in the connection string, remove that call")]
-    private static partial void LogIgnoredConnectionString(ILogger logger);
 
     [LoggerMessage(
         1815, LogLevel.Warning,

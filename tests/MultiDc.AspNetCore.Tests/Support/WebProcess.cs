@@ -58,7 +58,15 @@ internal sealed class WebProcess(WebApplication app, LogLines log) : IAsyncDispo
             await context.Response.WriteAsync($"{context.User.Identity?.Name}:{cart}");
         });
         app.MapGet("/blocking", static context => context.Response.WriteAsync($"{context.Session.GetString("cart")}"));
-        app.StartAsync().GetAwaiter().GetResult();
-        return new(app, log);
+        try
+        {
+            app.StartAsync().GetAwaiter().GetResult();
+            return new(app, log);
+        }
+        catch
+        {
+            app.DisposeAsync().AsTask().GetAwaiter().GetResult();
+            throw;
+        }
     }
 }

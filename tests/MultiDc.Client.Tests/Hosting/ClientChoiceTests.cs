@@ -94,7 +94,8 @@ public sealed class ClientChoiceTests
     [InlineData("silo a")]
     public void A_named_client_never_replaces_another_one_and_is_never_replaced(string calls)
     {
-        var builder = Builder("ConnectionStrings:a=host:1 ConnectionStrings:b=host:2 ConnectionStrings:multidc=host:3");
+        var system = calls.Contains("silo", StringComparison.Ordinal) ? "" : " ConnectionStrings:multidc=host:3";
+        var builder = Builder($"ConnectionStrings:a=host:1 ConnectionStrings:b=host:2{system}");
         Add(calls.Split(' ')[0]);
         Refused("Use AddKeyedMultiDcClient", () => Add(calls.Split(' ')[1]));
 

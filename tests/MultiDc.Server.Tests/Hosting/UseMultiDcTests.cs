@@ -251,6 +251,19 @@ public sealed class UseMultiDcTests
         Assert.Equal((informs, warns), (orleans.IsEnabled(LogLevel.Information), orleans.IsEnabled(LogLevel.Warning)));
     }
 
+    [Theory]
+    [InlineData("ConnectionStrings:multidc", true)]
+    [InlineData("ConnectionStrings:multidc", false)]
+    [InlineData("MultiDc:Orleans:SettingsFile", true)]
+    public void A_silo_that_is_also_told_to_use_another_system_does_not_start(string setting, bool isForDevelopment)
+    {
+        Action<MultiDcOptions> configure = isForDevelopment ? static _ => { } : Three;
+
+        var refusal = Assert.Throws<OptionsValidationException>(() => Build(configure, new() { [setting] = "elsewhere" }));
+
+        Assert.Contains($"{setting} names a system", refusal.Message);
+    }
+
     // The address is one for documentation. It is refused before anything is opened.
     [Fact]
     public void A_silo_that_others_can_reach_is_none_for_development()

@@ -1,9 +1,9 @@
 using System.Text.Json;
 using Microsoft.Extensions.Configuration;
-using MultiDc.OrleansProviders.Applications;
+using Microsoft.Extensions.Options;
 using MultiDc.Routing.Settings;
 
-namespace MultiDc.OrleansApplications;
+namespace MultiDc.Client.Hosting;
 
 /// <summary>
 /// Adds the file of <c>multidc app create</c> to the configuration. Neither may override the other: a process that took its keyspace from
@@ -11,15 +11,40 @@ namespace MultiDc.OrleansApplications;
 /// </summary>
 internal static class SettingsFile
 {
-    private const string Setting = $"{ApplicationLayout.Section}:SettingsFile";
+    public const string Setting = "MultiDc:Orleans:SettingsFile";
 
-    /// <exception cref="OrleansConfigurationException">The file cannot be read, or contradicts the configuration.</exception>
+    private const string Variable = "MultiDc__Orleans__SettingsFile";
+
+    /// <summary>The file that a host's configuration or the environment names. Null or empty if there is none.</summary>
+    public static string? Find(IConfiguration? configuration)
+    {
+        // The empty configuration of AddOrleans cannot take the file's settings.
+        if (configuration is null || (configuration is IConfigurationRoot root && !root.Providers.Any()))
+        {
+            return null;
+        }
+
+        // A plain HostBuilder does not read environment variables.
+        return configuration[Setting] ?? Environment.GetEnvironmentVariable(Variable);
+    }
+
+    /// <summary>Imports the file that <see cref="Find"/> returns, if any. The call can be repeated.</summary>
+    /// <inheritdoc cref="Import(string, IConfiguration)" path="/exception"/>
+    public static void Import(IConfiguration? configuration)
+    {
+        if (configuration is not null && Find(configuration) is { Length: > 0 } file)
+        {
+            Import(file, configuration);
+        }
+    }
+
+    /// <exception cref="OptionsValidationException">The file cannot be read, or contradicts the configuration.</exception>
     public static void Import(string file, IConfiguration configuration)
     {
         var imported = Read(file);
         if (imported.GetSection("MultiDc:Datacenters").Exists() && !string.IsNullOrEmpty(configuration.GetConnectionString("multidc")))
         {
-            throw ApplicationSettings.Refuse($"both ConnectionStrings:multidc and {Setting} ({file}) name a system. Remove one of them");
+            throw Refuse($"both ConnectionStrings:multidc and {Setting} ({file}) name a system. Remove one of them");
         }
 
         var missing = new Dictionary<string, string?>();
@@ -34,13 +59,18 @@ internal static class SettingsFile
             {
                 // The message ends up in logs.
                 var values = key.Contains("Password", StringComparison.OrdinalIgnoreCase) ? "" : $" ('{configured}' and '{value}')";
-                throw ApplicationSettings.Refuse(
+                throw Refuse(
                     $"{key} has different values in the application's configuration and in {file}{values}. Remove it from one of them");
             }
         }
 
-        Add(missing, configuration);
+        if (missing.Count > 0)
+        {
+            Add(missing, configuration);
+        }
     }
+
+    private static OptionsValidationException Refuse(string problem) => new("MultiDc", typeof(MultiDcClientOptions), [problem]);
 
     private static IConfigurationRoot Read(string file)
     {
@@ -53,7 +83,7 @@ internal static class SettingsFile
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or FormatException or JsonException)
         {
-            throw ApplicationSettings.Refuse($"{Setting} cannot be read. 'multidc app create' writes this file. {exception.Message}");
+            throw Refuse($"{Setting} cannot be read. 'multidc app create' writes this file. {exception.Message}");
         }
     }
 
