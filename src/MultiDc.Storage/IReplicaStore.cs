@@ -60,6 +60,19 @@ public interface IReplicaStore : IAsyncDisposable
     ValueTask PutRecordAsync(string key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default);
 
     /// <summary>
+    /// Removes the log entries that were compacted or erased before this call from the store's files. Default: does nothing, which suits a
+    /// store that has no files of its own.
+    /// </summary>
+    /// <param name="cancellationToken">Gives up.</param>
+    Task PurgeLogsAsync(CancellationToken cancellationToken = default) => Task.CompletedTask;
+
+    /// <summary>
+    /// Like <see cref="PurgeLogsAsync"/>, and also for deleted or replaced rows. It can take as long as a rewrite of all rows.
+    /// </summary>
+    /// <param name="cancellationToken">Gives up.</param>
+    Task PurgeAsync(CancellationToken cancellationToken = default) => Task.CompletedTask;
+
+    /// <summary>
     /// Permanently removes the log and the rows of a replica, and fences its openings. Its name, epoch and hard state stay, so that no old
     /// opening can be taken for a newer one. Durable when this returns; a crash before that leaves everything or nothing. The space becomes
     /// free soon afterwards. Does nothing if the store does not know the replica.

@@ -19,6 +19,9 @@ internal sealed record Periods
 
         // Tests count connections, and choose where they lead.
         LinkProbe = null,
+
+        // Tests count writes.
+        FirstPurgeCheck = TimeSpan.FromHours(1),
     };
 
     /// <summary>Of jobs that only compare numbers in memory while nothing has changed.</summary>
@@ -53,4 +56,16 @@ internal sealed record Periods
 
     /// <summary>How long shards are too large before they split by themselves, and how long the old ones stay afterwards.</summary>
     public TimeSpan SplitPatience { get; init; } = TimeSpan.FromMinutes(10);
+
+    /// <summary>Before the first look whether a purge is due. The pause then doubles, so a silo that restarts often looks too.</summary>
+    public TimeSpan FirstPurgeCheck { get; init; } = TimeSpan.FromMinutes(1);
+
+    /// <summary>The longest pause between two such looks.</summary>
+    public TimeSpan LongestPurgeCheck { get; init; } = TimeSpan.FromHours(1);
+
+    /// <summary>Between two purges of a replica's log. An entry goes in the second one after it was written, so within a day.</summary>
+    public TimeSpan LogPurge { get; init; } = TimeSpan.FromHours(10);
+
+    /// <summary>Between two purges of the store's files. The rest of the day is for the purge itself.</summary>
+    public TimeSpan StorePurge { get; init; } = TimeSpan.FromHours(20);
 }

@@ -260,6 +260,8 @@ internal static class SiloServices
             .AddSingleton<IBackgroundJob, MoveSweeper>()
             .AddSingleton<IBackgroundJob, SharedStoreMover>()
             .AddSingleton<IBackgroundJob, MemoryKeeper>()
+            .AddSingleton<IBackgroundJob, LogPurge>()
+            .AddSingleton<IBackgroundJob, StorePurge>()
             .AddHostedService<BackgroundJobs>()
             .AddHostedService<LeadershipHandover>();
     }

@@ -117,6 +117,20 @@ internal sealed class BacklogKeeper
         Follow();
     }
 
+    public bool HasEntriesUpTo(LogIndex index) => Start < Math.Min(index.Value, End);
+
+    /// <summary>The next compaction keeps no entry up to the index.</summary>
+    public void Purge(LogIndex upTo)
+    {
+        if (node.Role == RaftRole.Leader && NeededAfter < upTo.Value)
+        {
+            GiveUp("it is old, and may hold deleted data");
+        }
+
+        givenUp = Math.Max(givenUp, upTo.Value);
+        Follow();
+    }
+
     public void GiveBackBudget() => share.Report(0, 0);
 
     private void GiveUp(string reason)

@@ -26,6 +26,10 @@ internal sealed class LogCompaction(
     // True while the compaction under way frees memory for the silo: it has asked for that, or the group is silent.
     private bool isForSilo;
 
+    // While a purge waits: the entries up to the index must go, whoever needs them.
+    private TaskCompletionSource<bool>? purge;
+    private LogIndex purgeTo;
+
     /// <summary>The last compaction of the store. It may have failed.</summary>
     public Task OfStore { get; private set; } = Task.CompletedTask;
 
@@ -37,6 +41,48 @@ internal sealed class LogCompaction(
         if (shortensBacklog && !isUnderWay)
         {
             CompactOnNextTurn(null);
+        }
+
+        if (purge is not null && !isUnderWay)
+        {
+            ContinuePurge();
+        }
+    }
+
+    /// <summary>Removes the entries up to an index from the log and the backlog. False if they are still needed.</summary>
+    public Task<bool> PurgeAsync(LogIndex upTo)
+    {
+        // A refill that takes longer than the period of purges would otherwise never end.
+        if (purge is not null || node.Applied < upTo || refills.KeptAfter < upTo)
+        {
+            return Task.FromResult(false);
+        }
+
+        purgeTo = upTo;
+        purge = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        return purge.Task;
+    }
+
+    public void EndPurge(bool isDone)
+    {
+        purge?.SetResult(isDone);
+        purge = null;
+        purgeTo = LogIndex.Zero;
+    }
+
+    private void ContinuePurge()
+    {
+        if (node.CompactedTo.Index >= purgeTo && !backlog.HasEntriesUpTo(purgeTo))
+        {
+            EndPurge(isDone: true);
+        }
+        else if (storage.State.DurableApplied >= purgeTo)
+        {
+            CompactOnNextTurn(null);
+        }
+        else
+        {
+            FlushThenCompact();
         }
     }
 
@@ -239,6 +285,13 @@ internal sealed class LogCompaction(
     {
         refills.Follow(node);
         var to = new LogIndex(Math.Min(isForSilo ? CompactableForSiloTo() : CompactableTo(), storage.State.DurableApplied.Value));
+        if (purge is not null && storage.State.DurableApplied >= purgeTo)
+        {
+            to = to > purgeTo ? to : purgeTo;
+            shortensBacklog |= backlog.HasEntriesUpTo(purgeTo);
+            backlog.Purge(purgeTo);
+        }
+
         if (to <= node.CompactedTo.Index && !shortensBacklog)
         {
             return;

@@ -116,6 +116,7 @@ internal sealed partial class PumpLoop
         CatchUps.Clear();
         Status.Close();
         Placement.Close();
+        compaction.EndPurge(isDone: false);
         compaction.GiveBackBudget();
         backlog.GiveBackBudget();
         backlogReads.GiveBackWindow();

@@ -116,6 +116,8 @@ internal sealed partial class PumpLoop
 
     public BacklogNeeds? BacklogNeeds => backlog.Needs;
 
+    public LogCompaction Compaction => compaction;
+
     public StateSize Size { get; }
 
     public SnapshotArrivals Arrivals { get; }

@@ -220,6 +220,30 @@ internal sealed partial class ReplicaPump : IAsyncDisposable
         }
     }
 
+    /// <summary>
+    /// Removes the entries up to an index from the log, the backlog and the watch history, without waking the group. A member that still
+    /// lacks them gets a snapshot. False if that is not possible now.
+    /// </summary>
+    public async Task<bool> PurgeAsync(LogIndex upTo)
+    {
+        if (!await await turns.RunAsync(() => loop.Compaction.PurgeAsync(upTo), Task.FromResult(false)))
+        {
+            return false;
+        }
+
+        History.EvictUpTo(new(upTo.Value));
+        return true;
+    }
+
+    /// <inheritdoc cref="SnapshotArrivals.DropAbandonedAsync"/>
+    public void DropAbandonedSnapshot()
+    {
+        if (loop.Arrivals.HasStagedRows)
+        {
+            _ = turns.ContinueAsync(loop.Arrivals.DropAbandonedAsync);
+        }
+    }
+
     /// <summary>Wakes the group if it is silent.</summary>
     public void Wake()
     {

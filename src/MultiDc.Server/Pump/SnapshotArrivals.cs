@@ -14,6 +14,9 @@ namespace MultiDc.Server.Pump;
 /// <param name="install">Gives the node a snapshot whose state is staged, and carries out what it wants.</param>
 internal sealed class SnapshotArrivals(ReplicaPumpSetup setup, RaftNode node, ReplicaInbox inbox, Func<SnapshotRequest, ValueTask> install)
 {
+    // Far longer than any sender repeats a chunk.
+    private static readonly TimeSpan AbandonedAfter = TimeSpan.FromHours(1);
+
     private readonly IReplicaState state = setup.Storage.State;
     private readonly SnapshotReceiver receiver = new(setup.Storage.State);
     private readonly List<ChunkArrival> early = [];
@@ -21,11 +24,15 @@ internal sealed class SnapshotArrivals(ReplicaPumpSetup setup, RaftNode node, Re
     private long begunAt;
     private long takenAt;
     private volatile ArrivedPart? arrived;
+    private volatile bool hasStagedRows;
     private IStagedSnapshot? staged;
     private (EntryId Of, RecentChanges? Changes) recent;
 
     /// <summary>How much has arrived of the snapshot that is on its way. Null: none is. Any thread may ask.</summary>
     public ArrivedPart? Arrived => arrived;
+
+    /// <summary>True if the store may have rows of a snapshot that is not installed. Any thread may ask.</summary>
+    public bool HasStagedRows => hasStagedRows;
 
     /// <inheritdoc cref="SnapshotReceiver.Size"/>
     public ShardSize Size => receiver.Size;
@@ -67,6 +74,7 @@ internal sealed class SnapshotArrivals(ReplicaPumpSetup setup, RaftNode node, Re
     /// <summary>Returns the state of the snapshot that the node installs.</summary>
     public async ValueTask<IStagedSnapshot> TakeStagedAsync(SnapshotMetadata wanted)
     {
+        hasStagedRows = false;
         if (wanted.Configuration.IsWitness(node.Id) || wanted.LastIncluded == withoutState)
         {
             return await state.StageAsync(wanted);
@@ -76,6 +84,23 @@ internal sealed class SnapshotArrivals(ReplicaPumpSetup setup, RaftNode node, Re
         var taken = staged;
         staged = null;
         return taken;
+    }
+
+    /// <summary>Drops the rows of a snapshot that has stopped arriving, or was not needed. They may have been deleted since.</summary>
+    public async ValueTask<bool> DropAbandonedAsync()
+    {
+        if (!hasStagedRows || setup.Time.GetElapsedTime(takenAt) < AbandonedAfter)
+        {
+            return false;
+        }
+
+        hasStagedRows = false;
+        arrived = null;
+        receiver.Forget();
+
+        // The store drops what is staged when another snapshot begins.
+        await state.StageAsync(node.SnapshotAt(node.Applied));
+        return true;
     }
 
     /// <summary>Takes a chunk, or keeps it until those before it have come.</summary>
@@ -136,6 +161,7 @@ internal sealed class SnapshotArrivals(ReplicaPumpSetup setup, RaftNode node, Re
         }
 
         var (reply, complete) = await receiver.TakeAsync(request, chunk);
+        hasStagedRows |= complete is not null || receiver.UnderWay is not null;
         takenAt = reply.Accepted ? setup.Time.GetTimestamp() : takenAt;
         begunAt = receiver.Bytes >= arrived?.Bytes ? begunAt : setup.Time.GetTimestamp();
         arrived = complete is null && receiver.Bytes > 0 ? new(receiver.Bytes, setup.Time.GetElapsedTime(begunAt)) : null;

@@ -30,6 +30,9 @@ internal sealed class SnapshotReceiver(IReplicaState state)
     /// <summary>True if a chunk belongs to the current snapshot, and earlier chunks are still missing.</summary>
     public bool IsEarly(SnapshotRequest of, SnapshotChunk chunk) => of == underWay && chunk.Number > nextNumber;
 
+    /// <summary>Forgets the snapshot that is being put together.</summary>
+    public void Forget() => (staged, underWay, Bytes) = (null, null, 0);
+
     /// <summary>Takes a chunk.</summary>
     /// <returns>The answer to its sender, and the staged snapshot when this was the last chunk.</returns>
     public async ValueTask<(SnapshotChunkReply Reply, IStagedSnapshot? Complete)> TakeAsync(SnapshotRequest of, SnapshotChunk chunk)

@@ -244,6 +244,13 @@ internal sealed class ReplicaRecords(IReplicaStore store)
     /// <summary>The last record that was given to <see cref="SetSizeAsync"/>. Null if there was none.</summary>
     public ValueTask<ReadOnlyMemory<byte>?> GetSizeAsync(ReplicaAddress replica) => store.GetRecordAsync($"size/{replica}");
 
+    /// <summary>Records how far the replica's log is purged. Each call replaces the record.</summary>
+    public ValueTask SetPurgeMarkAsync(ReplicaAddress replica, PurgeMark mark) => store.PutRecordAsync($"purged/{replica}", mark.Encode());
+
+    /// <summary>The last mark that was given to <see cref="SetPurgeMarkAsync"/>. Zero if there was none.</summary>
+    public async ValueTask<PurgeMark> GetPurgeMarkAsync(ReplicaAddress replica) =>
+        await store.GetRecordAsync($"purged/{replica}") is { } bytes && PurgeMark.Decode(bytes.Span) is { } mark ? mark : default;
+
     /// <summary>Records that a dropped replica is erased.</summary>
     public async ValueTask SetErasedAsync(ReplicaAddress replica) => await store.AddRecordAsync($"erased/{replica}", ReadOnlyMemory<byte>.Empty);
 

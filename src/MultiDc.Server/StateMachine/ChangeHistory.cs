@@ -155,6 +155,21 @@ internal sealed partial class ChangeHistory
         }
     }
 
+    /// <summary>Forgets the changes up to a revision, even if it is the newest.</summary>
+    public void EvictUpTo(Revision last)
+    {
+        lock (gate)
+        {
+            var evicted = IndexAfter(last);
+            if (evicted > 0)
+            {
+                compactedTo = At(evicted - 1).Revision;
+                runningFetch = null;
+                Remove(evicted);
+            }
+        }
+    }
+
     /// <summary>Forgets all changes, even the newest revision.</summary>
     public void EvictAll()
     {

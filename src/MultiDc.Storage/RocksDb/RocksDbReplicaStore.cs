@@ -29,6 +29,7 @@ public sealed class RocksDbReplicaStore : IReplicaStore, IWriterCommits
     private readonly StateFlusher flusher;
     private readonly LogReclaimer reclaimer;
     private readonly RowReclaimer rowReclaimer;
+    private readonly FilePurge purge;
     private readonly RocksDbStateWriter stateWriter;
     private readonly AppliedRowsWriter rowsWriter;
     private readonly DiskReaders readers;
@@ -64,6 +65,7 @@ public sealed class RocksDbReplicaStore : IReplicaStore, IWriterCommits
         flusher = new StateFlusher(options, database, stateWriter, failure, space, metrics, time);
         reclaimer = new LogReclaimer(options, database, flusher, failure, space, time, logger);
         rowReclaimer = new RowReclaimer(options, database, flusher, failure, space, time, logger);
+        purge = new FilePurge(options, database, flusher, failure, space, time);
         committer = new Committer(options, database, new ReplicaTable(folder.NextSlot), failure, space, reclaimer, metrics, time, logger);
         space.WatchDatabase(stateWriter.TakesWrites, () => database.TableBytesOf(database.State) + database.TableBytesOf(database.Log));
         recoveryReader = new ReplicaRecoveryReader(database, stateWriter, new(options.MaxRecoveredBytes), logger);
@@ -228,6 +230,12 @@ public sealed class RocksDbReplicaStore : IReplicaStore, IWriterCommits
         await flusher.FlushAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
         reclaimer.NoteErased(opening.Slot.Number);
     }
+
+    /// <inheritdoc/>
+    public Task PurgeLogsAsync(CancellationToken cancellationToken = default) => purge.PurgeLogsAsync(cancellationToken);
+
+    /// <inheritdoc/>
+    public Task PurgeAsync(CancellationToken cancellationToken = default) => purge.PurgeAsync(cancellationToken);
 
     /// <inheritdoc/>
     public ValueTask<IReadOnlyList<ReplicaName>> ListReplicasAsync(CancellationToken cancellationToken = default)

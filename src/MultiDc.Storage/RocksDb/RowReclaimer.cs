@@ -83,6 +83,13 @@ internal sealed class RowReclaimer : IAsyncDisposable
         yield return (first, null);
     }
 
+    /// <summary>The ranges in which all rows are merged, one after the other.</summary>
+    internal static IEnumerable<(byte[]? First, byte[]? Last)> PiecesOf(StoreDatabase database, RocksDbReplicaStoreOptions options)
+    {
+        var files = database.ListFiles(database.State).Select(static file => (file.LastKey, file.Bytes));
+        return Divide(files, PieceFactor * options.ReclaimRowBytes);
+    }
+
     private bool TryBeginPass()
     {
         freed = Interlocked.Read(ref freedBytes);
@@ -92,7 +99,7 @@ internal sealed class RowReclaimer : IAsyncDisposable
         }
 
         flusher.FlushAsync().GetAwaiter().GetResult();
-        foreach (var piece in Divide(database.ListStateFiles(), PieceFactor * options.ReclaimRowBytes))
+        foreach (var piece in PiecesOf(database, options))
         {
             pieces.Enqueue(piece);
         }
@@ -107,7 +114,7 @@ internal sealed class RowReclaimer : IAsyncDisposable
         do
         {
             var (first, last) = pieces.Dequeue();
-            database.RewriteState(first, last);
+            database.Rewrite(database.State, first, last);
         }
         while (pieces.Count > 0 && pressure.Measure().Pressure == 0);
         return pieces.Count == 0;

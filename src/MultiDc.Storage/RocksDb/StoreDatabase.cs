@@ -124,8 +124,8 @@ internal sealed partial class StoreDatabase
         database.CompactRange(from, to, State.Handle);
     }
 
-    /// <summary>Like <see cref="CompactLog"/>, for a range of <see cref="State"/> with both its ends. Null: no end.</summary>
-    public unsafe void RewriteState(byte[]? first, byte[]? last)
+    /// <summary>Like <see cref="CompactLog"/>, for a range of a family with both its ends. Null: no end.</summary>
+    public unsafe void Rewrite(Family family, byte[]? first, byte[]? last)
     {
         // Also the last level: RocksDB moves a file there as it is, if it overlaps no other.
         const byte forceOptimized = 3;
@@ -138,7 +138,7 @@ internal sealed partial class StoreDatabase
             {
                 var (startBytes, endBytes) = ((nuint)(first?.Length ?? 0), (nuint)(last?.Length ?? 0));
                 Native.Instance.rocksdb_compact_range_cf_opt(
-                    database.Handle, State.Handle.Handle, options, (nint)start, startBytes, (nint)end, endBytes);
+                    database.Handle, family.Handle.Handle, options, (nint)start, startBytes, (nint)end, endBytes);
             }
         }
         finally
@@ -147,21 +147,22 @@ internal sealed partial class StoreDatabase
         }
     }
 
-    /// <summary>The table files of <see cref="State"/>, in the order of their last keys.</summary>
-    public List<(byte[] LastKey, long Bytes)> ListStateFiles()
+    /// <summary>The table files of a family, in the order of their last keys.</summary>
+    public List<TableFile> ListFiles(Family family)
     {
         using var lease = gate.Enter();
-        var (native, found) = (Native.Instance, new List<(byte[] LastKey, long Bytes)>());
+        var (native, found) = (Native.Instance, new List<TableFile>());
         var files = native.rocksdb_livefiles(database.Handle);
         try
         {
             for (var i = 0; i < native.rocksdb_livefiles_count(files); i++)
             {
-                if (Marshal.PtrToStringUTF8(native.rocksdb_livefiles_column_family_name(files, i)) == State.Name)
+                if (Marshal.PtrToStringUTF8(native.rocksdb_livefiles_column_family_name(files, i)) == family.Name)
                 {
-                    var key = native.rocksdb_livefiles_largestkey(files, i, out var length);
-                    found.Add((new byte[(int)length], (long)native.rocksdb_livefiles_size(files, i)));
-                    Marshal.Copy(key, found[^1].LastKey, 0, (int)length);
+                    var first = Copy(native.rocksdb_livefiles_smallestkey(files, i, out var firstBytes), (int)firstBytes);
+                    var last = Copy(native.rocksdb_livefiles_largestkey(files, i, out var lastBytes), (int)lastBytes);
+                    var isMerged = native.rocksdb_livefiles_largest_seqno(files, i) == 0;
+                    found.Add(new(first, last, (long)native.rocksdb_livefiles_size(files, i), isMerged));
                 }
             }
         }
@@ -172,6 +173,40 @@ internal sealed partial class StoreDatabase
 
         found.Sort(static (x, y) => x.LastKey.AsSpan().SequenceCompareTo(y.LastKey));
         return found;
+
+        static byte[] Copy(IntPtr key, int length)
+        {
+            var bytes = new byte[length];
+            Marshal.Copy(key, bytes, 0, length);
+            return bytes;
+        }
+    }
+
+    /// <summary>Starts a new manifest. The old one names the first and the last key of every file that there has been.</summary>
+    public void ReplaceManifest()
+    {
+        using var lease = gate.Enter();
+
+        // RocksDB has no call for this, but replaces a manifest that is too long when it next writes to it. A flush does, if it has a key.
+        try
+        {
+            LimitManifest(bytes: "1", growthPercent: "0");
+            database.Remove(StoreKeys.Unused, Hard.Handle, unlogged);
+            Native.Instance.rocksdb_flush_cf(database.Handle, waitForFlush.Handle, Hard.Handle.Handle);
+        }
+        finally
+        {
+            // RocksDB's defaults.
+            LimitManifest(bytes: "1073741824", growthPercent: "500");
+        }
+
+        Mark?.NoteManifest();
+
+        void LimitManifest(string bytes, string growthPercent)
+        {
+            string[] names = ["max_manifest_file_size", "max_manifest_space_amp_pct"], values = [bytes, growthPercent];
+            Native.Instance.rocksdb_set_db_options(database.Handle, names.Length, names, values);
+        }
     }
 
     /// <summary>Changes one of RocksDB's options. For tests.</summary>
@@ -315,6 +350,15 @@ internal sealed partial class StoreDatabase
             {
                 snapshot.Dispose();
             }
+        }
+    }
+
+    /// <summary>The snapshots that are not released yet. RocksDB keeps every row that one of them can see.</summary>
+    public Snapshot[] ListSnapshots()
+    {
+        lock (snapshotsGate)
+        {
+            return [.. snapshots];
         }
     }
 

@@ -27,6 +27,9 @@ internal static class StoreKeys
 
     public static byte[] Identity { get; } = [IdentityKind];
 
+    /// <summary>A key that no record has, so deleting it changes nothing.</summary>
+    public static byte[] Unused { get; } = [0xFF];
+
     /// <summary>Sorts before the keys of all replicas' names.</summary>
     public static byte[] FirstName { get; } = [NameKind];
 

@@ -32,6 +32,10 @@ internal sealed partial class StoreMarkWriter(string folder, Guid storeId, ILogg
                 file ??= File.OpenHandle(Path.Combine(folder, StoreMark.FileName), FileMode.OpenOrCreate, FileAccess.Write);
                 RandomAccess.Write(file, mark.Encode(), 0);
             }
+            catch (FileNotFoundException) when (withManifest)
+            {
+                // RocksDB has just replaced the manifest. The older mark is still true.
+            }
             catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
             {
                 if (!hasFailed)

@@ -165,6 +165,37 @@ public sealed class PumpBacklogTests : IDisposable
         Assert.True(first.BacklogWindow.TakeAsync(absent.Address.Datacenter, 1, default).IsCompleted);
     }
 
+    [Theory]
+    [InlineData(3)]
+    [InlineData(100)]
+    public void A_purge_leaves_nothing_for_an_absent_member_which_then_gets_a_snapshot(int missed)
+    {
+        Miss(missed);
+        group.Tick(12);
+        var last = first.Pump!.Status.Last;
+        foreach (var replica in new[] { first, second })
+        {
+            Assert.True(group.Settled(replica.Pump!.PurgeAsync(last)));
+            Assert.Equal((last, 0), (replica.Pump.Node.CompactedTo.Index, BacklogOf(replica)));
+        }
+
+        Return();
+        Assert.Equal(1, Snapshots);
+    }
+
+    [Fact]
+    public void A_purge_keeps_later_entries()
+    {
+        group.Tick(12);
+        var noted = first.Pump!.Status.Last;
+        Miss(100);
+
+        Assert.True(group.Settled(first.Pump.PurgeAsync(noted)));
+
+        Return();
+        Assert.Equal(0, Snapshots);
+    }
+
     [Fact]
     public void Absent_members_yield_before_those_that_catch_up()
     {

@@ -222,7 +222,7 @@ public sealed class DiskReadTests : IDisposable
         await storage.State.FlushAsync();
 
         // The cache always keeps the filters and indexes of the first level.
-        store.Database.RewriteState(null, null);
+        store.Database.Rewrite(store.Database.State, null, null);
         return folder;
     }
 

@@ -31,7 +31,7 @@ public sealed class WritePressureTests : IDisposable
         Assert.Equal([(0, 0), (0.5, 0), (1, 0), (1, 0)], new[] { seen[15], seen[31], seen[47], seen[^1] });
         await storage.State.ApplyAsync(RocksDbTestStore.Put("a", "last"), new LogIndex(100));
         await storage.State.FlushAsync();
-        store.Database.RewriteState(null, null);
+        store.Database.Rewrite(store.Database.State, null, null);
         Assert.True(Observe() is (0, > 0), $"{Observe()}");
 
         (double, double) Observe()

@@ -1,10 +1,14 @@
+using System.Security.Cryptography;
+using System.Text;
 using MultiDc.OrleansProviders;
 
 namespace MultiDc.TestingHost.Tests.Queries;
 
 public interface IEmailGrain : IGrainWithStringKey
 {
-    Task<bool> AssignAsync(string userId);
+    Task<bool> AssignAsync(string address, string userId);
+
+    Task ClearAsync(string address);
 }
 
 public interface IUserGrain : IGrainWithStringKey
@@ -16,7 +20,24 @@ public interface IUserGrain : IGrainWithStringKey
     Task SetEmailAsync(string address, Guid stamp);
 
     Task<bool> TryReleaseAsync(string address);
+
+    Task DeleteAsync();
 }
+
+#region emails
+public sealed class Emails(IGrainFactory grains, byte[] secret)
+{
+    public Task<bool> AssignAsync(string userId, string address) => GrainOf(address).AssignAsync(address.ToLowerInvariant(), userId);
+
+    public Task ClearAsync(string address) => GrainOf(address).ClearAsync(address.ToLowerInvariant());
+
+    private IEmailGrain GrainOf(string address)
+    {
+        var hash = HMACSHA256.HashData(secret, Encoding.UTF8.GetBytes(address.ToLowerInvariant()));
+        return grains.GetGrain<IEmailGrain>(Convert.ToHexString(hash));
+    }
+}
+#endregion
 
 #region email
 public sealed class EmailClaim
@@ -27,9 +48,8 @@ public sealed class EmailClaim
 [GlobalGrain]
 public sealed class EmailGrain([PersistentState("claim")] IPersistentState<EmailClaim> claim) : Grain, IEmailGrain
 {
-    public async Task<bool> AssignAsync(string userId)
+    public async Task<bool> AssignAsync(string address, string userId)
     {
-        var address = this.GetPrimaryKeyString();
         if (claim.State.UserId is { } former && former != userId
             && !await GrainFactory.GetGrain<IUserGrain>(former).TryReleaseAsync(address))
         {
@@ -42,6 +62,14 @@ public sealed class EmailGrain([PersistentState("claim")] IPersistentState<Email
         await claim.WriteStateAsync();
         await user.SetEmailAsync(address, stamp);
         return true;
+    }
+
+    public async Task ClearAsync(string address)
+    {
+        if (claim.State.UserId is { } former && await GrainFactory.GetGrain<IUserGrain>(former).TryReleaseAsync(address))
+        {
+            await claim.ClearStateAsync();
+        }
     }
 }
 #endregion
@@ -74,6 +102,8 @@ public sealed class UserGrain([PersistentState("user")] IPersistentState<User> u
         await SaveAsync(user.State.Email);   // the new stamp cancels an assignment that is still on its way
         return true;
     }
+
+    public Task DeleteAsync() => SaveAsync(null);
 
     private async Task SaveAsync(string? address)
     {

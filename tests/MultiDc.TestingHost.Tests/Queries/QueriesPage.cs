@@ -83,13 +83,19 @@ internal static class QueriesPage
         Assert.Equal(["2", "4"], KeysOf(await queries.FindRangeAsync(OrderIndexes.ByTotal, null, null).ToListAsync()));
     }
 
-    public static async Task<bool> AssignAsync(IGrainFactory grains, string userId, string address)
-    {
-        #region assign
-        var isAssigned = await grains.GetGrain<IEmailGrain>(address.ToLowerInvariant()).AssignAsync(userId);
-        #endregion
+    public static Emails EmailsOf(IGrainFactory grains) => new(grains, "the secret of this application"u8.ToArray());
 
-        return isAssigned;
+    public static Task<bool> AssignAsync(IGrainFactory grains, string userId, string address) =>
+        EmailsOf(grains).AssignAsync(userId, address);
+
+    public static async Task DeleteUserAsync(IGrainFactory grains, string userId, string address)
+    {
+        var emails = EmailsOf(grains);
+
+        #region delete
+        await grains.GetGrain<IUserGrain>(userId).DeleteAsync();
+        await emails.ClearAsync(address);
+        #endregion
     }
 
     private static IEnumerable<string> KeysOf(List<StoredGrain<Order>> orders) => orders.Select(static order => order.Id.Key.ToString());

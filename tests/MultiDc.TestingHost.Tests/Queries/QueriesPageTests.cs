@@ -39,6 +39,7 @@ public sealed class QueriesPageTests
 
         await QueriesPage.RunAsync(queries, cluster.Client);
         await RequireResumedMigrationAsync(multiDc, queries, cluster.Client);
+        await RequireNoTraceOfADeletedAddressAsync(multiDc.Client.Keyspace("default"), cluster.Client);
         await RequireOneUserOfAnAddressAsync(cluster.Client);
         await RequireRecoveryOfAnInterruptedAssignmentAsync(multiDc.Faults, cluster.Client);
         await RequireRefusalOfALateAssignmentAsync(multiDc.Faults, cluster.Client);
@@ -66,6 +67,20 @@ public sealed class QueriesPageTests
         var orders = await queries.ScanAsync<OrderGrain, Order>().ToListAsync();
         Assert.Equal(52, orders.Count);
         Assert.Equal("119", Assert.Single(orders, static order => order.State.Currency != "EUR").Id.Key.ToString());
+    }
+
+    private static async Task RequireNoTraceOfADeletedAddressAsync(MultiDcKeyspace keyspace, IGrainFactory grains)
+    {
+        const string address = "gone@example.com";
+        Assert.True(await QueriesPage.AssignAsync(grains, "hal", address));
+        await QueriesPage.EmailsOf(grains).ClearAsync(address);
+        Assert.False(await QueriesPage.AssignAsync(grains, "ida", address));
+
+        await QueriesPage.DeleteUserAsync(grains, "hal", address);
+
+        var entries = await keyspace.ScanAsync("shop/").ToListAsync();
+        Assert.DoesNotContain(entries, static one => one.KeyText().StartsWith("shop/state/{email/", StringComparison.Ordinal));
+        Assert.DoesNotContain(entries, static one => one.Key.Span.IndexOf("gone"u8) >= 0 || one.Value.Span.IndexOf("gone"u8) >= 0);
     }
 
     private static async Task RequireOneUserOfAnAddressAsync(IGrainFactory grains)

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using MultiDc.Server.Basics;
+using MultiDc.Server.Pump;
 
 namespace MultiDc.Server.Replicas.Transport;
 
@@ -65,6 +66,10 @@ internal sealed class LocalReplicas
 
     /// <summary>All of them, as they are now.</summary>
     public IReadOnlyCollection<ReplicaAddress> All => [.. running.Keys];
+
+    /// <summary>Their pumps.</summary>
+    public IEnumerable<(ReplicaAddress Replica, ReplicaPump Pump)> Pumps =>
+        running.Where(static one => one.Value is RunningReplica).Select(static one => (one.Key, ((RunningReplica)one.Value).Pump));
 
     /// <summary>What one of them does now. Null if it does not run here.</summary>
     /// <param name="replica">The replica.</param>
