@@ -137,7 +137,10 @@ public sealed partial class FarmTests(FarmCluster shared) : IClassFixture<FarmCl
             .Append(new("MultiDc:Application", name)).Where(static one => one.Value is not null).ToDictionary();
         using var folder = new TemporaryFolder();
         var file = folder.File("multidc.json", JsonSerializer.Serialize(settings));
-        var onlyFile = new ConfigurationBuilder().AddCommandLine([$"MultiDc:Orleans:SettingsFile={file}"]).Build();
+
+        // With a datacenter's name, a client that misses the file fails instead of trying this machine's local silo.
+        string[] arguments = [$"MultiDc:Orleans:SettingsFile={file}", "MultiDc:Datacenter=dc2"];
+        var onlyFile = new ConfigurationBuilder().AddCommandLine(arguments).Build();
 
         await using var process = await WebProcess.StartAsync(onlyFile, "", builder =>
         {
