@@ -40,6 +40,11 @@ internal sealed partial class RingCache(IDatacenterLinks links, TimeProvider tim
             return (keyspace, null);
         }
 
+        if (RequestLimits.DescribeProblem(name) is { } tooLong)
+        {
+            return (null, new(RejectionReason.InvalidArgument, tooLong));
+        }
+
         var (newest, problem) = await GetAsync(timeout, cancellationToken).ConfigureAwait(false);
         if (newest is null)
         {

@@ -18,6 +18,8 @@ internal sealed class Rights(string user, IReadOnlyList<(string Prefix, AccessRi
     /// <summary>See <see cref="CallerReport.CaseSensitiveRoles"/>.</summary>
     public string[]? CaseSensitivePrefixes { get; init; } = [];
 
+    private IReadOnlyList<(string Prefix, AccessRight Right)> Roles => roles;
+
     public static Rights Of(CallerReport report, string keyspace)
     {
         return new(report.User, report.IsAdministrator ? [("", AccessRight.Admin)] : In(report.Roles))
@@ -35,6 +37,8 @@ internal sealed class Rights(string user, IReadOnlyList<(string Prefix, AccessRi
     /// <summary>True if he has the right on a stored key, or on all keys with that prefix.</summary>
     public bool Has(AccessRight right, string key) =>
         roles.Any(role => role.Right >= right && key.StartsWith(role.Prefix, StringComparison.Ordinal));
+
+    public bool AreSameAs(Rights other) => user == other.User && roles.SequenceEqual(other.Roles);
 
     public bool HasSome(AccessRight right) => roles.Any(role => role.Right >= right);
 

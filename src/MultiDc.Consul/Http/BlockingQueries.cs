@@ -9,13 +9,17 @@ namespace MultiDc.Consul.Http;
 /// <param name="Answer">Makes the answer, if it is needed.</param>
 internal sealed record Reading(ulong Revision, ulong Index, TimeSpan? Staleness, Func<Reply> Answer);
 
-/// <summary>Serves reads. One with <c>?index</c> waits until something has changed since then. While it waits, it makes no call.</summary>
+/// <summary>
+/// Serves reads. One with <c>?index</c> waits until something has changed since then, or until its visitor's rights have. While it waits,
+/// it reads nothing.
+/// </summary>
 internal sealed class BlockingQueries(Mirror mirror, Door door, TimeProvider time, CancellationToken stopping)
 {
     public const int MaxWaiting = 50_000;
 
     private static readonly TimeSpan DefaultWait = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan RightsCheckPeriod = TimeSpan.FromSeconds(5);
 
     private int waiting;
 
@@ -31,6 +35,7 @@ internal sealed class BlockingQueries(Mirror mirror, Door door, TimeProvider tim
     public async Task<Reply> ServeAsync(ConsulRequest request, Topic[] topics, Func<Change?, Task<Reading>> read, string hash = "")
     {
         var (asked, wait, begunAt) = (IndexOf(request), WaitOf(request), time.GetTimestamp());
+        var admitted = request.Rights;
         for (Change? change = null; ;)
         {
             using var waiter = asked == 0 && hash.Length == 0 ? null : mirror.Waiters.Add(topics);
@@ -41,13 +46,13 @@ internal sealed class BlockingQueries(Mirror mirror, Door door, TimeProvider tim
             }
 
             request.Memory.KeepOnly(0);
-            change = await WaitAsync(waiter!, wait - time.GetElapsedTime(begunAt), request.Context.RequestAborted) is { } woken
+            change = await WaitAsync(waiter!, wait - time.GetElapsedTime(begunAt), request) is { } woken
                 && woken.Revision > revision ? woken : null;
             request.Rights = await door.AdmitAsync(request.Context);
             await mirror.RequireKeyspaceAsync();
         }
 
-        bool IsOver() => time.GetElapsedTime(begunAt) >= wait || stopping.IsCancellationRequested;
+        bool IsOver() => time.GetElapsedTime(begunAt) >= wait || stopping.IsCancellationRequested || !request.Rights.AreSameAs(admitted);
     }
 
     /// <summary>Serves a read of services or sessions, from the mirror.</summary>
@@ -73,9 +78,9 @@ internal sealed class BlockingQueries(Mirror mirror, Door door, TimeProvider tim
             ? reading.Answer() with { Index = reading.Index, Staleness = reading.Staleness } : null,
         reading.Revision);
 
-    private async Task<Change?> WaitAsync(Waiters.Waiter waiter, TimeSpan patience, CancellationToken aborted)
+    private async Task<Change?> WaitAsync(Waiters.Waiter waiter, TimeSpan patience, ConsulRequest request)
     {
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(aborted, stopping);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(request.Aborted, stopping);
 
         // Timers count whole milliseconds, and may fire a little early.
         Task woken =
@@ -84,19 +89,30 @@ internal sealed class BlockingQueries(Mirror mirror, Door door, TimeProvider tim
         {
             if (Interlocked.Increment(ref waiting) > MaxWaiting)
             {
-                await ended.CancelAsync();
                 throw RefusedException.Failed($"overloaded: {MaxWaiting} blocking queries wait already. Try again, or ask another silo");
             }
 
-            await woken.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await WaitWhileRightsStayAsync(woken, request);
         }
         finally
         {
             Interlocked.Decrement(ref waiting);
+            await ended.CancelAsync();
         }
 
-        aborted.ThrowIfCancellationRequested();
+        request.Aborted.ThrowIfCancellationRequested();
         return waiter.Woken.IsCompleted ? await waiter.Woken : null;
+    }
+
+    // All queries of one visitor share the door's calls.
+    private async Task WaitWhileRightsStayAsync(Task woken, ConsulRequest request)
+    {
+        var period = request.Rights.AreEnforced ? RightsCheckPeriod : Timeout.InfiniteTimeSpan;
+        do
+        {
+            await woken.WaitAsync(period, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+        while (!woken.IsCompleted && request.Rights.AreSameAs(await door.AdmitAsync(request.Context)));
     }
 
     private static TimeSpan WaitOf(ConsulRequest request)

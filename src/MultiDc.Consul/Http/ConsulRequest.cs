@@ -23,7 +23,7 @@ internal sealed class ConsulRequest(HttpContext context, string name, Rights rig
 
     public CancellationToken Aborted => context.RequestAborted;
 
-    /// <summary>They are read again when a blocking query ends.</summary>
+    /// <summary>They are read again while a blocking query waits, and when it ends.</summary>
     public Rights Rights { get; set; } = rights;
 
     public MemoryShare Memory => memory;
@@ -45,7 +45,9 @@ internal sealed class ConsulRequest(HttpContext context, string name, Rights rig
 
     public string Text(string parameter) => context.Request.Query[parameter] is [{ } first, ..] ? first : "";
 
-    public string[] Texts(string parameter) => [.. context.Request.Query[parameter].OfType<string>().Where(static text => text.Length > 0)];
+    /// <summary>Without repetitions, because each value is compared with every instance.</summary>
+    public string[] Texts(string parameter) =>
+        [.. context.Request.Query[parameter].OfType<string>().Where(static text => text.Length > 0).Distinct()];
 
     public ulong? Number(string parameter) => !Has(parameter) ? null
         : ulong.TryParse(Text(parameter), NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number

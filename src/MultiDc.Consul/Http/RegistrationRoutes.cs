@@ -78,6 +78,7 @@ internal sealed class RegistrationRoutes(RegistryWriter writer, Datacenters data
             .ToLookup(static check => check.Text("ServiceID"), RegistrationParser.ExternalCheckOf);
         request.Rights.Require(AccessRight.Write, (service ?? node).Key);
         _ = (service ?? node).ToBytes();
+        Registration.RequireFewChecks(checks.Select(static ofOwner => ofOwner.Count()).DefaultIfEmpty().Max());
         foreach (var others in checks.Where(all => all.Key != service?.Id))
         {
             await writer.RequireOwnerAsync(scope, others.Key);

@@ -68,19 +68,30 @@ internal sealed record Registration(string Datacenter, string Node, string Name,
         && (NodeName.Equals(node, StringComparison.OrdinalIgnoreCase)
             || (IsOfAgent && Datacenter.Equals(node, StringComparison.OrdinalIgnoreCase)));
 
+    /// <exception cref="RefusedException">One instance or node cannot have so many checks.</exception>
+    public static void RequireFewChecks(int count)
+    {
+        if (count > MaxChecks)
+        {
+            throw RefusedException.BadRequest($"there are {count} checks; at most {MaxChecks} are allowed");
+        }
+    }
+
     /// <summary>The bytes to store.</summary>
     /// <exception cref="RefusedException">It exceeds a limit.</exception>
     public byte[] ToBytes()
     {
+        RequireFewChecks(Checks.Length);
+        if (LongestKeyBytes() is > KeyLimits.MaxKeyBytes and var longestKey)
+        {
+            throw RefusedException.BadRequest(
+                $"names and ids have {longestKey} bytes together; at most {KeyLimits.MaxKeyBytes} are allowed");
+        }
+
         var bytes = StoredJson.Write(this);
-        var longestKey = LongestKeyBytes();
-        return Checks.Length > MaxChecks
-            ? throw RefusedException.BadRequest($"there are {Checks.Length} checks; at most {MaxChecks} are allowed")
-            : longestKey > KeyLimits.MaxKeyBytes ? throw RefusedException.BadRequest(
-                $"names and ids have {longestKey} bytes together; at most {KeyLimits.MaxKeyBytes} are allowed")
-            : bytes.Length > MaxBytes
-                ? throw RefusedException.TooLarge($"the registration has {bytes.Length} bytes; at most {MaxBytes} are allowed")
-            : bytes;
+        return bytes.Length <= MaxBytes
+            ? bytes
+            : throw RefusedException.TooLarge($"the registration has {bytes.Length} bytes; at most {MaxBytes} are allowed");
     }
 
     public override bool IsWellFormed() => Port is >= 0 and <= ushort.MaxValue && Checks.Length <= MaxChecks

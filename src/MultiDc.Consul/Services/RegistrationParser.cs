@@ -67,6 +67,10 @@ internal static class RegistrationParser
     {
         body.RequireOnly(MembersOfService);
         var all = ChecksIn(body);
+        Registration.RequireFewChecks(all.Length);
+
+        // This checks the lengths of the service's ID and name, which each check may repeat.
+        _ = service.ToBytes();
         return
         [
             .. all.Select((check, index) => CheckOf(

@@ -176,6 +176,7 @@ internal sealed class RegistryPlanner(Registry registry, NodeScope scope)
 
     private Plan Put(Registration registration, NewCheck[] checks, Func<CheckDefinition, bool> stays)
     {
+        Registration.RequireFewChecks(checks.Length);
         var key = registration.Key;
         foreach (var check in checks.Select(static one => one.Definition))
         {

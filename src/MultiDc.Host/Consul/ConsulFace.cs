@@ -86,8 +86,9 @@ internal static class ConsulFace
             kestrel.Listen(settings.Endpoint, listen => WebTls.AddTo(listen, files, settings.Certificate, silo));
         });
 
-        // After a restart, thousands of clients connect at once. With the default, each could make the silo buffer 1 MiB.
-        builder.WebHost.UseSockets(static sockets => (sockets.Backlog, sockets.MaxReadBufferSize) = (4096, 64 * 1024));
+        // After a restart, thousands of clients connect at once.
+        builder.WebHost.UseSockets(static sockets => sockets.Backlog = 4096);
+        WebPort.LimitBuffers(builder.WebHost);
         builder.Services.Replace(ServiceDescriptor.Singleton(provider => LimitedPorts.LimitApi(
             ActivatorUtilities.CreateInstance<SocketTransportFactory>(provider), silo)));
         var application = builder.Build();

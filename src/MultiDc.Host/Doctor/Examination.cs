@@ -14,6 +14,7 @@ internal static class Examination
             .. LatencyChecks.Of(facts),
             .. BalanceChecks.Of(facts),
             .. SiloChecks.Of(facts),
+            .. TokenChecks.Of(facts),
             .. ShardChecks.Of(facts),
             .. BackupChecks.Of(facts),
             .. ApplicationChecks.Of(facts),

@@ -17,6 +17,7 @@ using MultiDc.Ring;
 using MultiDc.Routing;
 using MultiDc.Routing.Certificates;
 using MultiDc.Routing.Links;
+using MultiDc.Server.Access;
 using MultiDc.Server.Basics;
 using MultiDc.Server.Hosting;
 
@@ -215,6 +216,7 @@ internal sealed class FactFinder(
             Ring = earlier is null ? null : ring,
             Applications = applications,
             Indexes = indexes.Found,
+            Tokens = ring is null ? null : await FindTokensAsync(links, replicas, cancellationToken).ConfigureAwait(false),
             Earlier = earlier ?? [],
             Replicas = replicas,
             Datacenters = [.. asked.Select(static one => one.Datacenter)],
@@ -231,8 +233,7 @@ internal sealed class FactFinder(
     private async Task<IReadOnlyList<ApplicationFacts>> FindApplicationsAsync(
         IMultiDcClient client, RingSnapshot ring, IReadOnlyList<ReplicaStatus> replicas, CancellationToken cancellationToken)
     {
-        var isInTrouble = SlowSilos.Find(replicas).Length > 0 || replicas.Any(static one => one.State == "unreachable");
-        if (isInTrouble && !IsProduction)
+        if (IsInTrouble(replicas) && !IsProduction)
         {
             NoteSkipped("they are checked while all replicas are healthy, or with --production");
             return [];
@@ -264,6 +265,56 @@ internal sealed class FactFinder(
             {
                 unknown.Enqueue(new($"{Check.Applications}, {Check.Indexes}", reason) { HasFailed = IsProduction });
             }
+        }
+    }
+
+    private static bool IsInTrouble(IReadOnlyList<ReplicaStatus> replicas) =>
+        SlowSilos.Find(replicas).Length > 0 || replicas.Any(static one => one.State == "unreachable");
+
+    private async Task<TokenFacts?> FindTokensAsync(
+        IDatacenterLinks? links, IReadOnlyList<ReplicaStatus> replicas, CancellationToken cancellationToken)
+    {
+        const string check = $"{Check.Access} (tokens)";
+
+        // Tokens apply only where permissions are enforced.
+        var link = links?.Datacenters.Select(name => links.TryGetLink(name, out var found) ? found : null).FirstOrDefault(Enforces);
+        if (link is null)
+        {
+            return null;
+        }
+
+        if (IsInTrouble(replicas) && !IsProduction)
+        {
+            unknown.Enqueue(new(check, "they are checked while all replicas are healthy, or with --production"));
+            return null;
+        }
+
+        return await TryAsync(check, ReadAsync, cancellationToken).ConfigureAwait(false);
+
+        static bool Enforces(IDatacenterLink? link) =>
+            link is { IsUp: true, System.Silos: { IsDefault: false } silos } && silos.Any(static silo => silo.Access == "Enforce");
+
+        async Task<TokenFacts> ReadAsync()
+        {
+            var key = link.Datacenter.Value;
+            if (!link.TryGetGrain<IAccessGrain>(key, out var access) || !link.TryGetGrain<ITokenGrain>(key, out var tokens))
+            {
+                throw new InvalidOperationException("this machine cannot reach any gateway");
+            }
+
+            // Asking without the permission would be logged as a refusal.
+            var caller = await access.DescribeCallerAsync().ConfigureAwait(false);
+            if (!caller.IsAdministrator && !new AccessRecord(0, caller.Roles).HasAdministrator)
+            {
+                unknown.Enqueue(new(check, "use an administrator's certificate, with --identity"));
+                return new([], [], []);
+            }
+
+            var all = await tokens.GetTokensAsync().ConfigureAwait(false);
+            var roles = await access.GetRolesAsync().ConfigureAwait(false);
+            return (all.Failure ?? roles.Failure) is { } failure
+                ? throw new InvalidOperationException(DetailOf(failure))
+                : new(all.Tokens, roles.Administrators, roles.Roles);
         }
     }
 

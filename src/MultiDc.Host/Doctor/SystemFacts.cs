@@ -39,6 +39,9 @@ internal sealed record SystemFacts
     /// <summary>The membership table of the silo whose configuration is given.</summary>
     public RedisFacts? Redis { get; init; }
 
+    /// <summary>The tokens. Only an administrator can see them.</summary>
+    public TokenFacts? Tokens { get; init; }
+
     /// <summary>The folder of backups.</summary>
     public BackupFacts? Backups { get; init; }
 

@@ -10,6 +10,7 @@ using MultiDc.Host.Backups;
 using MultiDc.Host.Consul;
 using MultiDc.Host.Playground;
 using MultiDc.Host.Running;
+using MultiDc.Server.Access.Gateway;
 using MultiDc.Server.Hosting;
 using MultiDc.Storage;
 using MultiDc.Storage.Postgres;
@@ -60,6 +61,7 @@ internal static class SiloHost
         builder.Services.Configure<ConsoleLoggerOptions>(static console => console.LogToStandardErrorThreshold = LogLevel.Trace);
         builder.Services.AddMetrics();
         builder.Services.AddSingleton<IFatalErrorHandler, ProcessEnd>();
+        builder.Services.AddSingleton<DedicatedSilo>();
         if (!string.IsNullOrEmpty(configuration[ConsulSettings.AddressName]))
         {
             builder.Services.AddSingleton<ApiPort>();

@@ -87,6 +87,7 @@ internal sealed class WebFace : IAsyncDisposable
             kestrel.Listen(
                 endpoint, listen => WebTls.AddTo(listen, silo.GetRequiredService<ConnectionSecurity>().Files, CertificateOf(web), silo));
         });
+        WebPort.LimitBuffers(builder.WebHost);
         WebPort.AddTo(builder.Services, silo.GetRequiredService<TimeProvider>());
         var application = builder.Build();
         application.Use(WebPort.ServeAsync);

@@ -1,5 +1,6 @@
 using System.Net;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
@@ -18,6 +19,8 @@ internal sealed partial class WebPort(IConnectionListenerFactory sockets, TimePr
     /// <summary>The greatest number of connections, with the newcomer for which another one gives way.</summary>
     public const int MaxConnections = 256;
 
+    private const int MaxBufferedBytes = 64 * 1024;
+
     private static readonly TimeSpan LogAgain = TimeSpan.FromMinutes(10);
 
     private readonly WebConnections connections = new(MaxConnections - 1);
@@ -27,6 +30,15 @@ internal sealed partial class WebPort(IConnectionListenerFactory sockets, TimePr
     public static void AddTo(IServiceCollection services, TimeProvider time) =>
         services.Replace(ServiceDescriptor.Singleton<IConnectionListenerFactory>(provider => new WebPort(
             ActivatorUtilities.CreateInstance<SocketTransportFactory>(provider), time, provider.GetRequiredService<ILogger<WebPort>>())));
+
+    /// <summary>Bounds what a connection to an HTTP port can make the silo buffer. Kestrel's defaults allow 1 MiB for each.</summary>
+    public static void LimitBuffers(IWebHostBuilder host) => host
+        .UseSockets(static sockets => sockets.MaxReadBufferSize = MaxBufferedBytes)
+        .ConfigureKestrel(static kestrel =>
+        {
+            kestrel.Limits.Http2.InitialConnectionWindowSize = 2 * MaxBufferedBytes;
+            kestrel.Limits.Http2.InitialStreamWindowSize = MaxBufferedBytes;
+        });
 
     /// <summary>A middleware that notes which connections are in use.</summary>
     public static async Task ServeAsync(HttpContext context, RequestDelegate next)

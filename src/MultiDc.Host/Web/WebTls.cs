@@ -1,4 +1,5 @@
 using System.Net.Security;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -30,6 +31,32 @@ internal static class WebTls
                     ValueTask.FromResult(AnswerHandshake(files?.Current, own?.Current, handshake.Connection.Features)),
             });
         }
+
+        if (files is not null)
+        {
+            var time = silo.GetRequiredService<TimeProvider>();
+            listen.Use(next => async connection =>
+            {
+                using var use = WatchCertificate(connection, files, time.GetUtcNow());
+                await next(connection).ConfigureAwait(false);
+            });
+        }
+    }
+
+    // A visitor whose certificate is already invalid keeps his connection, so that each request can tell him why it is refused.
+    private static IDisposable? WatchCertificate(ConnectionContext connection, CertificateFiles files, DateTimeOffset now)
+    {
+        if (connection.Features.Get<ITlsConnectionFeature>()?.ClientCertificate is not { } certificate)
+        {
+            return null;
+        }
+
+        var trusted = files.Current.Authorities;
+        var intermediates = connection.Features.Get<PresentedAuthorities>()?.Certificates ?? [];
+        var origin = CertificateCheck.FindOrigin(certificate, intermediates, trusted, CertificateUsage.Client, now);
+        return origin is null || trusted.FindProblem(origin, now) is not null
+            ? null
+            : files.InUse.Add(origin, withdrawn => connection.Abort(new($"its certificate {withdrawn.Text}")));
     }
 
     [System.Diagnostics.CodeAnalysis.SuppressMessage(

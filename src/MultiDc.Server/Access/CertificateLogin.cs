@@ -45,6 +45,20 @@ internal sealed class CertificateLogin(string clusterId, string siloKey, TimePro
         return nonce;
     }
 
+    /// <summary>Where the certificate of an accepted login comes from. Null if it is no longer valid.</summary>
+    public CertificateOrigin? FindOrigin(ImmutableArray<ReadOnlyMemory<byte>> certificates, Authorities authorities)
+    {
+        List<X509Certificate2> chain = [.. certificates.Select(static one => X509CertificateLoader.LoadCertificate(one.Span))];
+        try
+        {
+            return CertificateCheck.FindOrigin(chain[0], [.. chain.Skip(1)], authorities, CertificateUsage.Client, time.GetUtcNow());
+        }
+        finally
+        {
+            chain.ForEach(static certificate => certificate.Dispose());
+        }
+    }
+
     /// <summary>Finds out who has signed the nonce.</summary>
     /// <param name="nonce">The nonce.</param>
     /// <param name="certificates">The client's certificate, and those of intermediate authorities.</param>

@@ -1,7 +1,7 @@
-using System.Security.Cryptography.X509Certificates;
 using MultiDc.Grains;
 using MultiDc.Routing.Certificates;
 using MultiDc.Server.Basics;
+using MultiDc.Server.Ring;
 
 namespace MultiDc.Server.Access;
 
@@ -13,10 +13,15 @@ namespace MultiDc.Server.Access;
 /// <param name="silos">Knows whether there is a key.</param>
 /// <param name="audit">Notes each login.</param>
 /// <param name="addresses">Knows where clients are.</param>
+/// <param name="view">Knows the releases of all silos.</param>
+/// <param name="clock">The time of tickets.</param>
 internal sealed class LoginHandler(
     CertificateLogin login, TicketIssuer tickets, TrustedAuthorities authorities, AccessKeeper keeper, SiloAuthenticator silos,
-    AuditLog audit, ClientAddresses addresses)
+    AuditLog audit, ClientAddresses addresses, RingView view, LoginClock clock)
 {
+    // Silos of release 0.6.0 cannot read a ticket that names its CAs.
+    private const int ProtocolWithAuthorities = 7;
+
     public LoginChallenge Begin() => new(
         authorities.Get() is null || !silos.HasKey ? default(ReadOnlyMemory<byte>) : login.CreateNonce(), keeper.Mode);
 
@@ -26,17 +31,26 @@ internal sealed class LoginHandler(
             : authorities.Get() is not { } trusted ? ("", "the silo has no MultiDc:Tls, so nobody can log in")
             : login.Check(request.Nonce.Span, request.Certificates, request.Signature.Span, trusted);
         var address = addresses.Find(ClientAddresses.CurrentSource);
-        if (problem is not null)
+        var certificate = problem is null ? FindOrigin(request) : null;
+        if (certificate is null)
         {
+            problem ??= "the certificate has just become invalid";
             audit.RefusedLogin(address, problem);
             return new(new(RejectionReason.LoginRequired, problem), "", default, default);
         }
 
-        using var certificate = X509CertificateLoader.LoadCertificate(request.Certificates[0].Span);
-        var origin = new LoginOrigin(address, CertificateBans.SerialNumberOf(certificate));
+        var members = view.Ring.Members;
+        var namesAuthorities = members.Any() && members.All(static silo => silo.Protocol >= ProtocolWithAuthorities);
+        var origin = new LoginOrigin(
+            address, certificate.SerialNumber, namesAuthorities ? new(certificate.IssuerKey, certificate.RootKey) : null);
         audit.LoggedIn(user, origin);
-        return new(null, user, tickets.Issue(TicketHolder.User, user, origin), Ticket.Lifetime);
+        var left = certificate.End - clock.GetUtcNow();
+        var ticket = tickets.Issue(TicketHolder.User, user, origin, certificate.End);
+        return new(null, user, ticket, left < Ticket.Lifetime ? left : Ticket.Lifetime);
     }
+
+    private CertificateOrigin? FindOrigin(LoginRequest request) =>
+        authorities.Get() is { } trusted ? login.FindOrigin(request.Certificates, trusted) : null;
 }
 
 /// <summary>The authorities that this silo trusts.</summary>

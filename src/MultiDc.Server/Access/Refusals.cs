@@ -9,18 +9,8 @@ internal static class Refusals
     /// <param name="returned">What the method returns: a task of a result.</param>
     /// <param name="refusal">Why it was refused.</param>
     /// <exception cref="UnauthorizedAccessException">The result cannot say why.</exception>
-    public static object As(Type returned, Rejected refusal) => returned.GenericTypeArguments.FirstOrDefault() switch
-    {
-        var result when result == typeof(WriteResult) => refusal,
-        var result when result == typeof(OperatorReply) => new OperatorReply(refusal, false),
-        var result when result == typeof(ForgetSiloReply) => new ForgetSiloReply(refusal, false, 0),
-        var result when result == typeof(BalanceReport) => new BalanceReport(refusal, false, 0, [], [], 0, []),
-        var result when result == typeof(ReplicaChangeReport) => new ReplicaChangeReport(refusal, null, []),
-        var result when result == typeof(RebuildReport) => new RebuildReport(refusal),
-        var result when result == typeof(SplitReport) => new SplitReport(refusal),
-        var result when result == typeof(RoleReport) => new RoleReport(refusal, default, [], []),
-        _ => throw new UnauthorizedAccessException(refusal.Detail),
-    };
+    public static object As(Type returned, Rejected refusal) =>
+        RefusalReplies.Create(returned, refusal) ?? throw new UnauthorizedAccessException(refusal.Detail);
 
     /// <summary>What came of a call, for the audit.</summary>
     public static string Describe(object? result) => result switch

@@ -32,9 +32,14 @@ internal sealed class ReplicaAccess(
 
         var policy = gate.Policy;
         await InvokeAsync(call, serve, caller, gate.RightsOf(caller, keyspace) ?? KeyspaceRights.None, request);
-        if (policy != gate.Policy)
+
+        // The caller may have lost his right or his login while the request waited, for example for a change.
+        if (request is WatchRequest watch && caller.Holder is not null && gate.Identify(watch.Ticket) is { Holder: null } former)
         {
-            // The caller may have lost his right while the request waited, for example for a change.
+            CheckReadAgain(call, former with { Source = caller.Source }, KeyspaceRights.None, request);
+        }
+        else if (policy != gate.Policy)
+        {
             CheckReadAgain(call, caller, gate.RightsOf(caller, keyspace) ?? KeyspaceRights.None, request);
         }
     }

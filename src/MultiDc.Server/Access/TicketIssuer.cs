@@ -24,9 +24,19 @@ internal sealed class TicketIssuer(string clusterId, string siloKey, TimeProvide
 
     private sealed record Verified(byte[] Bytes, Ticket Ticket);
 
-    /// <summary>Issues a ticket that is valid for <see cref="Ticket.Lifetime"/>.</summary>
-    public byte[] Issue(TicketHolder holder, string name, LoginOrigin? origin = null) =>
-        new Ticket(holder, name, time.GetUtcNow() + Ticket.Lifetime) { Origin = origin }.Sign(key);
+    /// <summary>Issues a ticket that is valid for <see cref="Ticket.Lifetime"/>, or until its certificate expires.</summary>
+    public byte[] Issue(TicketHolder holder, string name, LoginOrigin? origin = null, DateTimeOffset? certificateEnd = null)
+    {
+        var end = time.GetUtcNow() + Ticket.Lifetime;
+
+        // Silos accept a ticket for this much longer than it says.
+        if (certificateEnd - Ticket.ClockTolerance is { } latest && latest < end)
+        {
+            end = latest;
+        }
+
+        return new Ticket(holder, name, end) { Origin = origin }.Sign(key);
+    }
 
     /// <summary>Checks a ticket.</summary>
     /// <param name="shown">The ticket.</param>
@@ -49,10 +59,25 @@ internal sealed class TicketIssuer(string clusterId, string siloKey, TimeProvide
             return false;
         }
 
-        problem = ticket.Origin is { SerialNumber: var serial } && authorities?.Get()?.Bans.IsRevoked(serial) == true
-            ? $"the certificate with the serial number {serial} is revoked"
-            : ticket.DescribeProblem(time.GetUtcNow());
+        problem = DescribeCertificateProblem(ticket.Origin) ?? ticket.DescribeProblem(time.GetUtcNow());
         return problem is null;
+    }
+
+    private string? DescribeCertificateProblem(LoginOrigin? origin)
+    {
+        if (origin is null || authorities?.Get() is not { } trusted)
+        {
+            return null;
+        }
+
+        if (trusted.Bans.IsRevoked(origin.SerialNumber))
+        {
+            return $"the certificate with the serial number {origin.SerialNumber} is revoked";
+        }
+
+        return origin.Authorities is { } keys && !trusted.Trusts(keys.IssuerKey, keys.RootKey)
+            ? $"the CA of the certificate with the serial number {origin.SerialNumber} is no longer trusted"
+            : null;
     }
 
     private Ticket? Find(ReadOnlySpan<byte> shown)

@@ -34,6 +34,9 @@ internal sealed record MemoryPlan(MemorySettings Settings, long LimitBytes, long
 
     public long WatchBytes => Settings.WatchBytes ?? Math.Clamp(HeapBytes / 12, MiB, 64 * MiB);
 
+    /// <summary>For the large messages that the gateway is receiving.</summary>
+    public long ReceiveBytes => Math.Clamp(HeapBytes / 8, 16 * MiB, 512 * MiB);
+
     /// <summary>For each other datacenter.</summary>
     public long OutboxBytes => Math.Clamp(HeapBytes / 24, 16 * MiB, 64 * MiB);
 

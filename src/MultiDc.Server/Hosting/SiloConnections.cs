@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Options;
 using MultiDc.Access;
 using MultiDc.Routing.Bulk;
 using MultiDc.Routing.Links;
@@ -28,6 +29,7 @@ internal static class SiloConnections
             connections.ConfigureSiloInboundConnection(pipe => Accept(pipe, SiloPort.Silo, options));
             connections.ConfigureGatewayInboundConnection(pipe =>
             {
+                pipe.Use(BackPressure.ReleaseAtEnd);
                 Accept(pipe, SiloPort.Gateway, options);
                 pipe.Use(LetGreetingOut);
                 if (settings.IsForDevelopment)
@@ -48,7 +50,7 @@ internal static class SiloConnections
             connections.ConfigureGatewayInboundConnection(AcceptPacing);
         });
 
-        // The guard is last, because it accepts only Orleans' messages.
+        // The guard and the limits are last, because they accept only Orleans' messages.
         if (options.Access.Mode != AccessMode.Off && !options.Access.UnsafeSenders)
         {
             services.AddSingleton<GatewayGuard>();
@@ -59,6 +61,10 @@ internal static class SiloConnections
             services.PostConfigure<SiloConnectionOptions>(
                 static connections => connections.ConfigureGatewayInboundConnection(GatewayGuard.AddTo));
         }
+
+        services.AddSingleton<GatewayLimits>();
+        services.PostConfigure<SiloConnectionOptions>(
+            static connections => connections.ConfigureGatewayInboundConnection(GatewayLimits.AddTo));
     }
 
     /// <summary>Adds a test cluster's middleware. It runs before TLS if it is added before <c>UseMultiDc</c>.</summary>
@@ -76,10 +82,14 @@ internal static class SiloConnections
             SiloValidator.RequireFree(endpoint);
             return Task.CompletedTask;
         });
-        if (ProcessLimits.OpenFiles is { } openFiles)
-        {
-            SiloListeners.Wrap(services, (sockets, provider) => LimitedPorts.Limit(sockets, openFiles, provider));
-        }
+        SiloListeners.Wrap(services, Limit);
+    }
+
+    private static IConnectionListenerFactory Limit(IConnectionListenerFactory sockets, IServiceProvider silo)
+    {
+        var own = silo.GetRequiredService<IOptions<EndpointOptions>>().Value;
+        var paused = BackPressure.AddTo(sockets, own.GatewayListeningEndpoint?.Port ?? own.GatewayPort);
+        return ProcessLimits.OpenFiles is { } openFiles ? LimitedPorts.Limit(paused, openFiles, silo) : paused;
     }
 
     private static void Accept(IConnectionBuilder pipe, SiloPort port, MultiDcOptions options)

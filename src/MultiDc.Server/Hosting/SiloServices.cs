@@ -178,6 +178,7 @@ internal static class SiloServices
         services.TryAddSingleton(static provider => new TrustedAuthorities(
             () => provider.Get<ConnectionSecurity>().Files?.Current.Authorities));
         services
+            .AddSingleton<IIncomingGrainCallFilter, RequestLimitFilter>()
             .AddSingleton<IIncomingGrainCallFilter, SiloCallFilter>()
             .AddSingleton<LoginClock>()
             .AddSingleton(provider => new TicketIssuer(

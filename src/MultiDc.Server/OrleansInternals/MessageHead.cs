@@ -21,6 +21,7 @@ internal static class MessageHead
 
     private const int SenderAt = 12;
     private const int HashBytes = 4;
+    private const uint Request = 1;
     private const uint Response = 2;
 
     /// <summary>Finds out why a client may not send a message.</summary>
@@ -49,6 +50,46 @@ internal static class MessageHead
                 || (IsOfSystem(type, rest, own) && !(hasStreams && type.SequenceEqual("sys.svc.stream.agent"u8)))
                 ? "the message answers a question that no client was asked"
             : null;
+    }
+
+    /// <summary>True if the receiver has one of these grain types.</summary>
+    public static bool IsFor(ReadOnlySpan<byte> head, IReadOnlyList<byte[]> types)
+    {
+        var rest = head.Length > SenderAt ? head[SenderAt..] : default;
+        if (!TryTake(ref rest, out _) || !TryTake(ref rest, out _) || !TryTake(ref rest, out var receiver))
+        {
+            return false;
+        }
+
+        for (var i = 0; i < types.Count; i++)
+        {
+            if (receiver.SequenceEqual(types[i]))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>A whole message with the number and the sender of a request, and another body. Null if nobody awaits an answer.</summary>
+    public static byte[]? ReplaceRequest(ReadOnlySpan<byte> head, byte[] body)
+    {
+        var rest = head.Length > SenderAt ? head[SenderAt..] : default;
+        if (!TryTake(ref rest, out _) || !TryTake(ref rest, out _)
+            || ((BinaryPrimitives.ReadUInt32LittleEndian(head) >> 16) & 0xF) != Request)
+        {
+            return null;
+        }
+
+        // The receiver's type and key, and both silos, are empty. Orleans writes a length of zero as 1.
+        ReadOnlySpan<byte> empty = [1, 1, 1, 1];
+        var kept = head[..^rest.Length];
+        byte[] message = [.. new byte[2 * sizeof(int)], .. kept, .. empty, .. body];
+        BinaryPrimitives.WriteInt32LittleEndian(message, kept.Length + empty.Length);
+        BinaryPrimitives.WriteInt32LittleEndian(message.AsSpan(sizeof(int)), body.Length);
+        BinaryPrimitives.WriteUInt32LittleEndian(message.AsSpan(2 * sizeof(int)), Request << 16);
+        return message;
     }
 
     /// <summary>The key of the client that has sent a message. Null if it names no client.</summary>

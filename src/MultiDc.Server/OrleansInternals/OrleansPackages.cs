@@ -9,6 +9,7 @@ internal static class OrleansPackages
     [
         ProviderTypes.Runtime, ProviderTypes.Reminders, ProviderTypes.Streaming, ProviderTypes.Transactions,
         ClientInterfaces.Core, ClientInterfaces.Abstractions, ClientInterfaces.Streaming, OrleansMetadataSource.Package,
+        BackPressure.Package,
     ];
 
     public static readonly OrleansCheck Check = new(All);

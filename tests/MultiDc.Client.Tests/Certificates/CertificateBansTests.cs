@@ -76,6 +76,41 @@ public sealed class CertificateBansTests : IDisposable
     }
 
     [Fact]
+    public async Task A_connection_ends_when_its_certificate_expires()
+    {
+        var brief = ours.IssueForClient("admin", Now, TimeSpan.FromMinutes(10));
+        var ofBrief = (await ConnectAsync(ours, brief)).AtSilo;
+        var ofOther = (await ConnectAsync(ours, ours.IssueForClient("admin", Now, Year))).AtSilo;
+
+        time.Advance(CertificateCheck.EndOf(brief) - Now);
+        Assert.False(ofBrief.IsAborted);
+        time.Advance(TimeSpan.FromSeconds(1));
+        Assert.Equal((true, false), (ofBrief.IsAborted, ofOther.IsAborted));
+    }
+
+    [Fact]
+    public async Task A_connection_ends_when_its_CA_is_no_longer_trusted()
+    {
+        var connection = (await ConnectAsync(ours, ours.IssueForClient("admin", Now, Year))).AtSilo;
+        var next = CertificateIssuer.Create("Company", Now, Year);
+        Write($"{silo.Files!.Current.Own.SerialNumber}.pem", CertificateIssuer.PemOf(next.IssueForSilos("east.dc.multidc", Now, Year)));
+        Write("issuers.pem", $"{ours.Authority.ExportCertificatePem()}\n{next.Authority.ExportCertificatePem()}");
+
+        Trust(root, next);
+        Assert.False(connection.IsAborted);
+        Trust(next);
+        Assert.True(connection.IsAborted);
+
+        void Trust(params CertificateIssuer[] roots)
+        {
+            Write("ca.pem", string.Join('\n', roots.Select(static one => one.Authority.ExportCertificatePem())));
+            time.Advance(CertificateFiles.Period);
+            time.Advance(CertificateFiles.Settling);
+            Assert.Equal(roots.Length, silo.Files.Current.Authorities.All.Count);
+        }
+    }
+
+    [Fact]
     public void Serial_numbers_are_read_as_tools_print_them()
     {
         var random = new Random(1);

@@ -174,7 +174,7 @@ public sealed class CertificateFilesTests : IDisposable
         files.Look();
         Assert.Equal(
             $"Warning: The certificate in {paths.Certificate} ends in 29 days, on 2031-01-01 12:00:00Z. "
-                + "Nobody can connect afterwards: exchange it",
+                + "Its connections end then: exchange it",
             Assert.Single(Lines));
         time.Advance(TimeSpan.FromHours(24));
         files.Look();

@@ -202,7 +202,7 @@ public sealed class RightsTests(ThreeDatacenters at)
     [Theory]
     [InlineData("right")]
     [InlineData("token")]
-    public async Task What_is_revoked_during_a_blocking_query_counts_at_its_end(string what)
+    public async Task A_blocking_query_ends_when_its_access_is_revoked(string what)
     {
         await at.Cluster.AddUserAsync(what, "consul", "kv/secret", AccessRight.Read);
         var token = await at.CreateTokenAsync(what);
@@ -211,9 +211,7 @@ public sealed class RightsTests(ThreeDatacenters at)
         var query = await at.Gateways["dc1"].BlockAsync($"/v1/kv/secret?raw&index={(await user.GetAsync("/v1/kv/secret")).Index}", user);
         await (what == "token" ? at.RevokeTokenAsync(token)
             : at.OperateAsync<IAccessGrain>(async grain => (await grain.RevokeAsync(what, "consul", null)).Failure));
-        await user.UntilAsync("/v1/kv/secret", "", "403 *");
-        await Admin.GivenAsync("/v1/kv/secret", "new");
-        (await query).Is("403 *");
+        (await query.WaitAsync(TimeSpan.FromMinutes(1))).Is("403 *");
     }
 
     [Fact]

@@ -64,6 +64,16 @@ public sealed class WrongInputTests : MemoryTests
         ("PUT agent/check/register", "{'TTL':'1s'}", "400 name"), ("PUT agent/check/update/service:w", "{'Status':'fine'}", "400 fine"),
         ("PUT agent/check/update/nope", "{'Status':'passing'}", "404 nope"));
 
+    // The checks have one ID, so a refusal for their number shows that they were counted before they were compared.
+    [Fact]
+    public Task Checks_are_counted_first()
+    {
+        var checks = string.Join(',', Enumerable.Repeat("{'CheckID':'c','TTL':'1h'}", 33));
+        return ExpectAsync(
+            ("PUT agent/service/register", $"{{'Name':'a','Checks':[{checks}]}}", "400 33 checks"),
+            ("PUT catalog/register", $"{{'Node':'n','Address':'192.0.2.1','Checks':[{checks}]}}", "400 33 checks"));
+    }
+
     [Fact]
     public Task What_is_never_there() => ExpectAsync(
         ("GET acl/tokens", null, "401 ACL"), ("GET connect/ca/roots", null, "501 connect"), ("GET config/x", null, "501 config"),

@@ -72,6 +72,18 @@ public sealed class ConsulFaceTests : IDisposable
         }
 
         Assert.Contains("was revoked", await ExpectAsync(HttpStatusCode.Forbidden, "shop/a", token, null), StringComparison.Ordinal);
+
+        await AccessAsync("token", "create", "gone");
+        var (_, findings, _) = await RealCommand.RunAsync(
+            folder.Path, ["doctor", "--gateway", $"dc1=127.0.0.1:{ports.Gateway}", "--ca", ca, "--identity", admin, "--timeout", "60"]);
+        Assert.Contains("'gone'", findings, StringComparison.Ordinal);
+
+        // This certificate expires during a blocking query. It replaces the file of the other one.
+        using var waiter = ClientOf(address, certificates.IssueForClient("admin", TimeSpan.FromSeconds(10)).Path);
+        using var read = await waiter.GetAsync(new Uri("v1/kv/other", UriKind.Relative), patience.Token);
+        var query = new Uri($"v1/kv/other?index={read.Headers.GetValues("X-Consul-Index").Single()}", UriKind.Relative);
+        var ending = await Record.ExceptionAsync(async () => (await waiter.GetAsync(query, patience.Token)).EnsureSuccessStatusCode());
+        Assert.IsType<HttpRequestException>(ending);
         Assert.Equal(0, await silo.StopAsync());
 
         async Task<string> ExpectAsync(HttpStatusCode expected, string key, string? shown, string? identity)

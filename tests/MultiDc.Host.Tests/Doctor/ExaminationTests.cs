@@ -13,6 +13,10 @@ public sealed partial class ExaminationTests
     private static readonly BackupFacts Backups =
         new("/backup", Now.AddHours(-3), ["orders"], TimeSpan.FromHours(24)) { ClusterId = "shop" };
 
+    private static readonly TokenFacts Tokens = new(
+        [new("00000000000a", "admin", Now), new("00000000000b", "bob", Now), new("00000000000c", "shop", Now)], ["admin"],
+        [new("shop", "orders", "", MultiDc.Access.AccessRight.Read)]);
+
     private static readonly RedisFacts Redis = new("east", "10.1.0.9", 6379, true, "", "noeviction", null);
 
     /// <summary>What is harmed, and the only finding: its severity, check, some of its text, and some of its remedy.</summary>
@@ -35,6 +39,7 @@ public sealed partial class ExaminationTests
             "Warning backups", "in the future", "clocks"),
         ["backup keys differ"] = (WithBackupKeys(["k1"], ["k2"]), "Critical backups", "keys that other silos lack", "KeyFiles"),
         ["a key rotation is unfinished"] = (WithBackupKeys(["k2", "k1"], ["k1", "k2"]), "Warning backups", "k2 on east", "rotation"),
+        ["a token has no role"] = (Healthy with { Tokens = Tokens }, "Warning access", "user 'bob'", "token revoke 00000000000b"),
         ["redis writes nothing"] = (Healthy with { Redis = Redis with { AppendsOnly = false } },
             "Critical redis", "loses the membership table when it restarts", "redis-cli -h 10.1.0.9 -p 6379 config set appendonly yes"),
         ["redis writes snapshots"] = (Healthy with { Redis = Redis with { AppendsOnly = false, Snapshots = "900 1" } },

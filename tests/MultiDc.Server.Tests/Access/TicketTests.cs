@@ -37,6 +37,43 @@ public sealed class TicketTests
     }
 
     [Fact]
+    [Trait("Check", "true")]
+    public void One_that_names_its_CAs_is_written_as_in_every_version()
+    {
+        var (issuer, root) = (new string('1', 32), new string('2', 32));
+        var origin = new LoginOrigin(IPAddress.Parse("10.1.0.7"), "0A1B", new(issuer, root));
+        var ticket = Office().Issue(TicketHolder.User, "shop", origin);
+        Assert.Equal($"0301D0ED6D6A000000000473686F70{issuer}{root}040A01000730413142", Convert.ToHexString(ticket[..^32]));
+        Assert.True(Office().TryRead(ticket, out var read, out _));
+        Assert.Equal(origin, read.Origin);
+    }
+
+    [Fact]
+    public void It_ends_with_its_certificate()
+    {
+        var ticket = Office().Issue(TicketHolder.User, "shop", certificateEnd: Start.AddMinutes(2));
+        time.Advance(TimeSpan.FromMinutes(2));
+        Assert.True(Office().TryRead(ticket, out _, out _));
+        time.Advance(TimeSpan.FromSeconds(1));
+        Assert.False(Office().TryRead(ticket, out _, out _));
+    }
+
+    [Fact]
+    public void It_ends_when_its_CA_is_no_longer_trusted()
+    {
+        using var old = new TestAuthority("ours");
+        using var next = new TestAuthority("ours");
+        var trusted = old.Trusted;
+        var office = new TicketIssuer("multidc", Key, time, new(() => trusted));
+        var key = CertificateOrigin.KeyOf(old.Certificate);
+        var ticket = office.Issue(TicketHolder.User, "shop", new(null, "0A1B", new(key, key)));
+        Assert.True(office.TryRead(ticket, out _, out _));
+        trusted = next.Trusted;
+        Assert.False(office.TryRead(ticket, out _, out var problem));
+        Assert.Contains("no longer trusted", problem, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void It_ends_when_its_certificate_is_revoked()
     {
         using var authority = new TestAuthority("ours");

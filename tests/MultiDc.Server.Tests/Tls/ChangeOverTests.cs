@@ -61,28 +61,29 @@ public sealed class ChangeOverTests(ITestOutputHelper output) : IDisposable
 
         // First everybody trusts both, then the new CA issues, and then the old one goes.
         certificates.RenewAuthority("second");
-        Look(cluster);
+        Look();
         foreach (var datacenter in cluster.Options.Datacenters)
         {
             certificates.OfSilos(datacenter);
         }
 
-        Look(cluster);
+        certificates.OfClient("ann");
+        Look();
         await writes.SomeAsync();
         certificates.TrustOnlyNewest();
-        Look(cluster);
+        Look();
         Assert.All(cluster.Silos, static silo => Assert.Equal(
             "'CN=second'", silo.Services.GetRequiredService<ConnectionSecurity>().Files!.Current.Authorities.Names));
         await using var newcomer = Connect(cluster);
         Assert.IsType<Applied>(await newcomer.Client.PutAsync("default", "newcomer", "v"));
         await writes.SomeAsync();
 
-        static void Look(MultiDcTestCluster cluster)
+        void Look()
         {
-            foreach (var silo in cluster.Silos)
+            foreach (var services in cluster.Silos.Select(static silo => silo.Services).Prepend(client.Services))
             {
                 // Changed files are used when they are read for the second time.
-                var files = silo.Services.GetRequiredService<ConnectionSecurity>().Files!;
+                var files = services.GetRequiredService<ConnectionSecurity>().Files!;
                 files.Look();
                 files.Look();
             }

@@ -43,9 +43,12 @@ public sealed class LinkProbeTests(LinkProbeTests.ProbedCluster shared) : IClass
         var settings = odd.Services.GetRequiredService<SiloSettings>().Options.Tls;
 
         // The CA comes first, and does not fit the certificate.
+        var bothCas = $"{File.ReadAllText(old.CaFile)}\n{File.ReadAllText(renewed.CaFile)}";
         File.Copy(renewed.CaFile, settings.CaFile!, overwrite: true);
         await UntilReasonsAsync(reasons => reasons.Contains($"silo {odd.Name} could not start again: the certificate in "));
 
+        // Without the old CA, this silo would close its open connections.
+        File.WriteAllText(settings.CaFile!, bothCas);
         File.Copy(renewed.OfSilos(odd.Datacenter.Value), settings.CertificateFile!, overwrite: true);
         var reasons = await UntilReasonsAsync(reasons => reasons.Contains($"could not reconnect to silo {Caller.Name} ")
             && !reasons.Contains("could not start again"));
@@ -57,7 +60,6 @@ public sealed class LinkProbeTests(LinkProbeTests.ProbedCluster shared) : IClass
         Assert.Equal(ServiceState.NoReserve, Caller.Services.GetRequiredService<SystemWatch>().Current!.Overview.State);
 
         old.Trust(old, renewed);
-        File.Copy(old.CaFile, settings.CaFile!, overwrite: true);
         await UntilReasonsAsync(static reasons => reasons.Length == 0);
     }
 

@@ -42,6 +42,8 @@ internal sealed class TlsClient : IAsyncDisposable
             }).BuildServiceProvider();
     }
 
+    public IServiceProvider Services => services;
+
     public IMultiDcClient Client => services.GetRequiredService<IMultiDcClient>();
 
     public IDatacenterLink Link

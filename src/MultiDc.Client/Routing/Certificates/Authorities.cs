@@ -1,3 +1,4 @@
+using System.Collections.Frozen;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
@@ -8,6 +9,7 @@ internal sealed class Authorities
 {
     private readonly X509Certificate2Collection roots = [];
     private readonly X509Certificate2Collection intermediates = [];
+    private readonly FrozenSet<string> rootKeys;
 
     /// <param name="path">The file, for messages.</param>
     /// <param name="pem">Its text. It may hold several CAs.</param>
@@ -24,6 +26,8 @@ internal sealed class Authorities
             throw new CertificateFileException(
                 CertificateFault.Unreadable, $"{path} has no root CA, which is one that has signed itself. Add the root of {Names}");
         }
+
+        rootKeys = roots.Select(CertificateOrigin.KeyOf).ToFrozenSet(StringComparer.Ordinal);
     }
 
     /// <summary>Which of their certificates do not count.</summary>
@@ -43,6 +47,22 @@ internal sealed class Authorities
 
     /// <exception cref="CertificateFileException">The file cannot be used.</exception>
     public static Authorities Read(string path) => new(path, PemFile.Read(path));
+
+    /// <summary>True if both CAs of a <see cref="CertificateOrigin"/> are trusted.</summary>
+    public bool Trusts(string issuerKey, string rootKey) => rootKeys.Contains(rootKey) && Bans.AllowsIssuer(issuerKey);
+
+    /// <summary>Why a certificate that was accepted earlier may no longer be used. Null if it may.</summary>
+    public CertificateProblem? FindProblem(CertificateOrigin origin, DateTimeOffset now)
+    {
+        if (now > origin.End)
+        {
+            return new(CertificateFault.Expired, $"has expired: it was valid until {origin.End:u}, and here it is {now:u}");
+        }
+
+        return rootKeys.Contains(origin.RootKey)
+            ? Bans.Find(origin)
+            : new(CertificateFault.UnknownAuthority, $"was issued by {origin.IdentifiedIssuer}, which is no longer trusted here");
+    }
 
     /// <summary>How certificates of others are checked: only against these CAs, and without any question to the network.</summary>
     /// <param name="usage">What the certificate must be for.</param>

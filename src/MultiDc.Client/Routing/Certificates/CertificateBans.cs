@@ -3,28 +3,6 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace MultiDc.Routing.Certificates;
 
-/// <summary>What <see cref="CertificateBans"/> need to know of a certificate whose chain is valid.</summary>
-/// <param name="SerialNumber">Its serial number.</param>
-/// <param name="Issuer">The name of the CA that has signed it, for messages.</param>
-/// <param name="IssuerKey">The public key of that CA. Names prove nothing: a CA can create another one with any name.</param>
-internal sealed record CertificateOrigin(string SerialNumber, string Issuer, string IssuerKey)
-{
-    /// <summary>The name of that CA with its fingerprint.</summary>
-    public string IdentifiedIssuer { get; private init; } = ForeignText.Quoted(Issuer);
-
-    /// <param name="chain">A chain that was built without a fault.</param>
-    public static CertificateOrigin Of(X509Chain chain)
-    {
-        var issuer = chain.ChainElements[Math.Min(1, chain.ChainElements.Count - 1)].Certificate;
-        return new(CertificateBans.SerialNumberOf(chain.ChainElements[0].Certificate), issuer.Subject, KeyOf(issuer))
-        {
-            IdentifiedIssuer = AuthorityNames.Identify(issuer),
-        };
-    }
-
-    public static string KeyOf(X509Certificate2 authority) => Convert.ToHexString(authority.PublicKey.ExportSubjectPublicKeyInfo());
-}
-
 /// <summary>Refuses certificates although they lead to a trusted root: those of other issuers, and revoked ones.</summary>
 internal sealed class CertificateBans
 {
@@ -55,11 +33,14 @@ internal sealed class CertificateBans
     /// <param name="serialNumber">A result of <see cref="SerialNumberOf"/>.</param>
     public bool IsRevoked(string serialNumber) => revoked.Contains(serialNumber);
 
+    /// <param name="issuerKey">A result of <see cref="CertificateOrigin.KeyOf"/>.</param>
+    public bool AllowsIssuer(string issuerKey) => issuerKeys.Count == 0 || issuerKeys.Contains(issuerKey);
+
     /// <summary>Why a certificate is refused. Null if it is not.</summary>
     public CertificateProblem? Find(CertificateOrigin origin) =>
         IsRevoked(origin.SerialNumber)
             ? new(CertificateFault.Revoked, $"is revoked: Tls:RevokedFile has its serial number {origin.SerialNumber}")
-        : issuerKeys.Count > 0 && !issuerKeys.Contains(origin.IssuerKey)
+        : !AllowsIssuer(origin.IssuerKey)
             ? new(
                 CertificateFault.UnknownAuthority,
                 $"was issued by {NameIssuerOf(origin)}, whose key is that of none of the CAs in Tls:IssuersFile: "

@@ -43,6 +43,7 @@ internal sealed partial class CertificateFiles : IDisposable
         (this.paths, this.demand, this.time, this.logger) = (paths, demand, time, logger);
         used = CertificateTexts.Read(paths);
         current = CertificateSet.Create(paths, used, demand, time.GetUtcNow());
+        InUse = new(() => Current.Authorities, time);
         WarnOfEnd();
         WarnOfReaders();
         timer = time.CreateTimer(static files => ((CertificateFiles)files!).Look(), this, Period, Period);
@@ -55,7 +56,7 @@ internal sealed partial class CertificateFiles : IDisposable
     public string? Problem => problem;
 
     /// <summary>The certificates of others, in open connections.</summary>
-    public CertificatesInUse InUse { get; } = new();
+    public CertificatesInUse InUse { get; }
 
     public void Dispose() => timer.Dispose();
 
@@ -74,7 +75,7 @@ internal sealed partial class CertificateFiles : IDisposable
             {
                 WarnOfReaders();
                 LogExchanged(logger, paths.Certificate, current.OwnEnd);
-                InUse.Apply(current.Authorities.Bans);
+                InUse.CheckAll();
             }
         }
         finally
@@ -160,7 +161,7 @@ internal sealed partial class CertificateFiles : IDisposable
     }
 
     [LoggerMessage(
-        3022, LogLevel.Warning, "{What} in {File} {Ends}, on {End:u}. Nobody can connect afterwards: exchange it")]
+        3022, LogLevel.Warning, "{What} in {File} {Ends}, on {End:u}. Its connections end then: exchange it")]
     private static partial void LogEnding(ILogger logger, string what, string file, string ends, DateTimeOffset end);
 
     [LoggerMessage(3026, LogLevel.Warning, "All users of this machine can use the private key in {File}: run 'chmod o= {File}'")]

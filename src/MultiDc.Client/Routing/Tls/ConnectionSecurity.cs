@@ -159,7 +159,7 @@ internal sealed class ConnectionSecurity : IDisposable
                 throw new TlsException($"its certificate {problem.Text}", isMistake: true);
             }
 
-            using var use = files!.InUse.Add(handshake.Origin!, banned => connection.Abort(new($"its certificate {banned.Text}")));
+            using var use = files!.InUse.Add(handshake.Origin!, withdrawn => connection.Abort(new($"its certificate {withdrawn.Text}")));
             await NoticeReader.RunAsync(encrypted, next).ConfigureAwait(false);
         })).ConfigureAwait(false);
         if (!handshake.IsDone)

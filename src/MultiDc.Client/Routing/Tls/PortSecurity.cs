@@ -67,10 +67,11 @@ internal sealed class PortSecurity(
             }
 
             place.Dispose();
-            using var use = files.InUse.Add(handshake.Origin!, banned =>
+            using var use = files.InUse.Add(handshake.Origin!, withdrawn =>
             {
-                report.Refused(new(port, address, banned.Fault, handshake.Subject), $"its certificate{handshake.Subject} {banned.Text}");
-                connection.Abort(new($"its certificate {banned.Text}"));
+                report.Refused(
+                    new(port, address, withdrawn.Fault, handshake.Subject), $"its certificate{handshake.Subject} {withdrawn.Text}");
+                connection.Abort(new($"its certificate {withdrawn.Text}"));
             });
             try
             {

@@ -4,7 +4,7 @@ namespace MultiDc.Trials.Drills;
 
 /// <summary>
 /// All silos and clients get new certificates, and then a new CA, in the steps of <c>docs/operate/security.md</c>. After each step new
-/// clients connect. At the end a silo is restarted, so that silos connect to each other too. Open connections keep the old certificates.
+/// clients connect. Removing the old CA closes the connections that still use it. At the end a silo is restarted.
 /// </summary>
 internal sealed class NewCaScenario(DrillStage stage)
 {

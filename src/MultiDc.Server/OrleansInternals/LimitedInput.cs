@@ -1,0 +1,181 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using System.Runtime.CompilerServices;
+using PipeRead = System.IO.Pipelines.ReadResult;
+
+namespace MultiDc.Server.OrleansInternals;
+
+/// <summary>Decides which messages are refused. Each method gets the first bytes of the message's head.</summary>
+internal interface IMessageRules
+{
+    /// <summary>Why the message is refused before it has arrived. Null if it is not.</summary>
+    string? FindSizeProblem(ReadOnlySpan<byte> head, int headBytes, int bodyBytes);
+
+    /// <summary>Why the message is refused after it has arrived. Null if it is not.</summary>
+    string? FindBodyProblem(ReadOnlySpan<byte> head, ReadOnlySequence<byte> body);
+
+    /// <summary>The message that Orleans gets instead. Throws if the connection must end.</summary>
+    byte[] CreateRefusal(ReadOnlySpan<byte> head, string problem);
+}
+
+/// <summary>
+/// Shows Orleans only whole messages that the rules accept. The bytes of a refused message are dropped as they arrive.
+/// <see cref="GuardedInput"/> describes the framing.
+/// </summary>
+/// <param name="inner">What the client sends.</param>
+/// <param name="rules">The rules.</param>
+/// <param name="reserve">Waits for memory for a message of this size. Its result is disposed of when the message is whole.</param>
+internal sealed class LimitedInput(PipeReader inner, IMessageRules rules, Func<long, CancellationToken, ValueTask<IDisposable?>> reserve)
+    : PipeReader, IDisposable
+{
+    private const int MaxGreetingBytes = 1024;
+    private const int LengthsBytes = 2 * sizeof(int);
+
+    // Most messages are smaller, and are too short to be nested dangerously.
+    private const int UncheckedBytes = 2048;
+
+    private ReadOnlySequence<byte> shown;
+    private bool isGreeted;
+    private bool showsRefusal;
+    private long acceptedBytes;
+    private long bytesToDrop;
+    private IDisposable? reservation;
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public override async ValueTask<PipeRead> ReadAsync(CancellationToken cancellationToken = default)
+    {
+        while (true)
+        {
+            var read = await inner.ReadAsync(cancellationToken).ConfigureAwait(false);
+            var buffer = Drop(read.Buffer);
+            var next = AcceptWholeMessages(buffer);
+            if (acceptedBytes > 0 || read.IsCanceled || read.IsCompleted)
+            {
+                shown = buffer.Slice(0, acceptedBytes);
+                return new(shown, read.IsCanceled, read.IsCompleted);
+            }
+
+            if (next.Refusal is { } refusal)
+            {
+                EndReservation();
+                bytesToDrop = next.Bytes;
+                inner.AdvanceTo(Drop(buffer).Start);
+                showsRefusal = true;
+                return new(new(refusal), isCanceled: false, isCompleted: false);
+            }
+
+            // While this waits, the connection stops receiving.
+            reservation ??= await reserve(next.Bytes, cancellationToken).ConfigureAwait(false);
+            inner.AdvanceTo(buffer.Start, buffer.End);
+        }
+    }
+
+    public override bool TryRead(out PipeRead result) => throw new NotSupportedException("Orleans reads asynchronously");
+
+    public override void AdvanceTo(SequencePosition consumed) => AdvanceTo(consumed, consumed);
+
+    public override void AdvanceTo(SequencePosition consumed, SequencePosition examined)
+    {
+        if (showsRefusal)
+        {
+            showsRefusal = false;
+            return;
+        }
+
+        acceptedBytes -= shown.Slice(0, consumed).Length;
+        inner.AdvanceTo(consumed, examined);
+    }
+
+    public override void CancelPendingRead() => inner.CancelPendingRead();
+
+    public override void Complete(Exception? exception = null) => inner.Complete(exception);
+
+    public void Dispose() => EndReservation();
+
+    private static bool TryReadLength(ref SequenceReader<byte> reader, int max, out int length)
+    {
+        if (!reader.TryReadLittleEndian(out length))
+        {
+            return false;
+        }
+
+        if (length < 0 || length > max)
+        {
+            throw new InvalidDataException("the client does not speak as a client of Orleans does");
+        }
+
+        return true;
+    }
+
+    private ReadOnlySequence<byte> Drop(ReadOnlySequence<byte> buffer)
+    {
+        var count = Math.Min(bytesToDrop, buffer.Length);
+        bytesToDrop -= count;
+        return buffer.Slice(count);
+    }
+
+    private void EndReservation()
+    {
+        reservation?.Dispose();
+        reservation = null;
+    }
+
+    // Returns the first message that is not accepted.
+    private Message AcceptWholeMessages(ReadOnlySequence<byte> buffer)
+    {
+        var rest = buffer.Slice(acceptedBytes);
+        while (true)
+        {
+            var next = isGreeted ? Inspect(rest) : InspectGreeting(rest);
+            if (next.Refusal is not null || next.Bytes == 0 || next.Bytes > rest.Length)
+            {
+                return next;
+            }
+
+            EndReservation();
+            isGreeted = true;
+            acceptedBytes += next.Bytes;
+            rest = rest.Slice(next.Bytes);
+        }
+    }
+
+    private static Message InspectGreeting(ReadOnlySequence<byte> rest)
+    {
+        var reader = new SequenceReader<byte>(rest);
+        return TryReadLength(ref reader, MaxGreetingBytes, out var length) ? new(sizeof(int) + length) : default;
+    }
+
+    private Message Inspect(ReadOnlySequence<byte> rest)
+    {
+        var reader = new SequenceReader<byte>(rest);
+        if (!TryReadLength(ref reader, int.MaxValue, out var headBytes) || !TryReadLength(ref reader, int.MaxValue, out var bodyBytes))
+        {
+            return default;
+        }
+
+        var bytes = LengthsBytes + (long)headBytes + bodyBytes;
+        if (bytes <= UncheckedBytes)
+        {
+            return new(bytes);
+        }
+
+        Span<byte> head = stackalloc byte[Math.Min(headBytes, MessageHead.MaxBytes)];
+        if (reader.Remaining < head.Length)
+        {
+            return default;
+        }
+
+        rest.Slice(LengthsBytes, head.Length).CopyTo(head);
+        var problem = rules.FindSizeProblem(head, headBytes, bodyBytes);
+        if (problem is null && bodyBytes > 0 && rest.Length >= bytes)
+        {
+            problem = rules.FindBodyProblem(head, rest.Slice(bytes - bodyBytes, bodyBytes));
+        }
+
+        return new(bytes, problem is null ? null : rules.CreateRefusal(head, problem));
+    }
+
+    /// <param name="Bytes">Its size. Zero until enough of it has arrived to decide about it.</param>
+    /// <param name="Refusal">What Orleans gets instead. Null if it is not refused.</param>
+    private readonly record struct Message(long Bytes, byte[]? Refusal = null);
+}
