@@ -11,9 +11,9 @@ internal static class PostgresTls
     /// <summary>Reads a connection string, and sets the mode for a server on another machine unless the string has one.</summary>
     public static NpgsqlConnectionStringBuilder Read(string connectionString, SslMode remoteMode = SslMode.VerifyFull)
     {
-        // The keys are those that were set, in Npgsql's own spelling.
+        // ContainsKey is true for every keyword that Npgsql knows, whether or not it is set.
         var connection = new NpgsqlConnectionStringBuilder(connectionString);
-        if (!connection.Keys.Contains(ModeKeyword) && !(connection.Host ?? "").Split(',', StringSplitOptions.TrimEntries).All(IsLocal))
+        if (!connection.ShouldSerialize(ModeKeyword) && !(connection.Host ?? "").Split(',', StringSplitOptions.TrimEntries).All(IsLocal))
         {
             connection.SslMode = remoteMode;
         }
