@@ -83,6 +83,8 @@
       href: operate/memory.md
     - name: Stores
       href: operate/stores.md
+    - name: Deleted data
+      href: operate/deleted-data.md
     - name: Security
       href: operate/security.md
     - name: Keyspaces

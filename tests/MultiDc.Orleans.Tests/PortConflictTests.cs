@@ -5,6 +5,7 @@ using MultiDc.Testing;
 namespace MultiDc.OrleansApplications.Tests;
 
 /// <summary>Orleans shares a port with another process that has opened it as Orleans does.</summary>
+[Trait("Tier", "cluster")]
 public sealed class PortConflictTests
 {
     [Theory]

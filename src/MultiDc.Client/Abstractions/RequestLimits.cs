@@ -198,6 +198,11 @@ internal static class RequestLimits
             case VisitorProof proof:
                 size.AddField("token's hash", proof.TokenHash);
                 size.AddField("certificate", proof.Certificate);
+                foreach (var authority in size.AddList<byte[]>("certificates", proof.Authorities))
+                {
+                    size.AddField("certificate", authority);
+                }
+
                 break;
             case AccessRole role:
                 size.AddText("user's name", role.User);

@@ -29,8 +29,8 @@ public sealed class AccessOptions
 
     /// <summary>
     /// The interfaces of Orleans' own grains that clients may call, by their full names. A name that ends with <c>*</c> matches all names
-    /// with that prefix. For example, an application whose clients use streams needs <c>Orleans.Streams.*</c>. Clients can always call the
-    /// grains of MultiDc and of the application. Default: none.
+    /// with that prefix. For example, an application whose clients use streams needs <c>Orleans.Streams.*</c>. The grains of MultiDc and
+    /// of the application need no entry. Default: none.
     /// </summary>
     public IList<string> OrleansInterfaces { get; init; } = [];
 

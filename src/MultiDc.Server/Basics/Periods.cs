@@ -64,8 +64,8 @@ internal sealed record Periods
     public TimeSpan LongestPurgeCheck { get; init; } = TimeSpan.FromHours(1);
 
     /// <summary>Between two purges of a replica's log. An entry goes in the second one after it was written, so within a day.</summary>
-    public TimeSpan LogPurge { get; init; } = TimeSpan.FromHours(10);
+    public TimeSpan LogPurging { get; init; } = TimeSpan.FromHours(10);
 
     /// <summary>Between two purges of the store's files. The rest of the day is for the purge itself.</summary>
-    public TimeSpan StorePurge { get; init; } = TimeSpan.FromHours(20);
+    public TimeSpan StorePurging { get; init; } = TimeSpan.FromHours(20);
 }

@@ -68,6 +68,6 @@ internal sealed partial class LogPurge(
 
         // A leader may have replaced the noted entries by fewer.
         var upTo = mark.Noted < last ? mark.Noted : last;
-        return mark.IsDue(now, periods.LogPurge) && await pump.PurgeAsync(upTo) ? new PurgeMark(upTo, last, now) : null;
+        return mark.IsDue(now, periods.LogPurging) && await pump.PurgeAsync(upTo) ? new PurgeMark(upTo, last, now) : null;
     }
 }

@@ -19,9 +19,9 @@ internal sealed partial class StorePurge(IReplicaStore store, Periods periods, T
         if (await store.GetRecordAsync(Record, stoppingToken) is not { } bytes || PurgeMark.Decode(bytes.Span) is not { } mark)
         {
             // Silos that were started together should not rewrite their files at the same time.
-            await SaveAsync(now - (periods.StorePurge * Random.Shared.NextDouble() / 2), stoppingToken);
+            await SaveAsync(now - (periods.StorePurging * Random.Shared.NextDouble() / 2), stoppingToken);
         }
-        else if (mark.IsDue(now, periods.StorePurge))
+        else if (mark.IsDue(now, periods.StorePurging))
         {
             var startedAt = time.GetTimestamp();
             await store.PurgeAsync(stoppingToken);
