@@ -9,7 +9,7 @@ namespace MultiDc.Server.Control;
 /// <summary>
 /// Gives the log entries and the watch history of each replica an end, because they hold values that have been deleted since. It notes
 /// where a log ends, and removes everything up to there one period later. Each replica does that alone, so a silent group stays silent,
-/// and nothing is written for a log that does not grow.
+/// and nothing is written for a log that does not grow. The results that sessions keep for retries end with their entries.
 /// </summary>
 internal sealed partial class LogPurge(
     LocalReplicas locals, ReplicaRecords records, IReplicaStore store, Periods periods, TimeProvider time, ILogger<LogPurge> logger)
@@ -53,6 +53,7 @@ internal sealed partial class LogPurge(
         var last = pump.Status.Last;
         var now = time.GetUtcNow();
         pump.DropAbandonedSnapshot();
+        await pump.CloseSessionsAsync(mark.Purged);
 
         // After a restart, the replica may have fetched these changes again from another one.
         pump.History.EvictUpTo(new(mark.Purged.Value));

@@ -263,6 +263,7 @@ internal static class SiloServices
             .AddSingleton<IBackgroundJob, MemoryKeeper>()
             .AddSingleton<IBackgroundJob, LogPurge>()
             .AddSingleton<IBackgroundJob, StorePurge>()
+            .AddSingleton<IBackgroundJob, AcceptorCatchUp>()
             .AddHostedService<BackgroundJobs>()
             .AddHostedService<LeadershipHandover>();
     }

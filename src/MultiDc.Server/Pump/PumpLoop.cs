@@ -136,6 +136,9 @@ internal sealed partial class PumpLoop
 
     public LogIndex LastChange => stateMachine.LastChange;
 
+    /// <inheritdoc cref="KeyValueStateMachine.CreateClosings"/>
+    public WriteCommand[] CreateClosings(LogIndex upTo) => stateMachine.CreateClosings(upTo);
+
     /// <inheritdoc cref="ReplicaPump.WhileTransactionsAreOpen"/>
     public Action? KeepTransactions { get; set; }
 

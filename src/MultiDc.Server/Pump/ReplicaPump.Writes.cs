@@ -6,6 +6,8 @@ namespace MultiDc.Server.Pump;
 /// <summary>Hands in commands, and changes of the membership.</summary>
 internal sealed partial class ReplicaPump
 {
+    private const int ClosingsAtOnce = 64;
+
     /// <inheritdoc cref="Pump.AwaitedWrites"/>
     public AwaitedWrites AwaitedWrites => loop.AwaitedWrites;
 
@@ -25,6 +27,24 @@ internal sealed partial class ReplicaPump
         ReadOnlyMemory<byte> payload, TimeSpan? patience = null, WriteTrace? trace = null, bool hasPriority = false,
         WriteCommand? command = null) =>
         ProposeAsync(_ => loop.Clock.Propose(payload), patience, trace, payload.Length, hasPriority, command);
+
+    /// <summary>
+    /// Removes the keys and values from the results that sessions got up to an index. Only the leader can, so a follower makes sure that
+    /// there is one. What is refused now remains for the next call.
+    /// </summary>
+    public async Task CloseSessionsAsync(LogIndex upTo)
+    {
+        foreach (var closings in (await turns.RunAsync(() => loop.CreateClosings(upTo), [])).Chunk(ClosingsAtOnce))
+        {
+            if (Status.Role != RaftRole.Leader)
+            {
+                Wake();
+                return;
+            }
+
+            await Task.WhenAll(closings.Select(closing => ProposeAsync(KeyValueCommandCodec.Encode(closing))));
+        }
+    }
 
     /// <summary>Proposes a new session. An attempt with the id of an open proposal joins it, and gets the same session.</summary>
     public Task<ApplyResult> ProposeOpeningAsync(Guid? openingId, TimeSpan patience, bool hasPriority)

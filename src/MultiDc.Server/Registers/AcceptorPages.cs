@@ -41,6 +41,20 @@ internal static class AcceptorPages
         static Acceptor Decode(ReadOnlyMemory<byte> row) => PaxosCodec.Decode<Acceptor>(row);
     }
 
+    /// <summary>The requests that replace the outdated rows of one acceptor's page. Pure.</summary>
+    public static IEnumerable<(ReadOnlyMemory<byte> Key, Accept Request)> FindMissed(
+        AcceptorRows page, IEnumerable<(ReadOnlyMemory<byte> Key, Acceptor Row)> newest)
+    {
+        var rows = page.Rows.ToDictionary(static row => row.Key, static row => row.Value, StateMachine.ByteMemoryComparer.Instance);
+        foreach (var (key, row) in newest)
+        {
+            if (rows.TryGetValue(key, out var own) && PaxosCodec.Decode<Acceptor>(own).Accepted < row.Accepted)
+            {
+                yield return (key, new(row.Accepted, row.State, ReservesNext: false));
+            }
+        }
+    }
+
     /// <inheritdoc cref="IRegisterGrain.ListKeysAsync"/>
     public static async Task<ScanReply> ListKeysAsync(AcceptorLinks links, KeyspaceDescriptor keyspace, ReadOnlyMemory<byte>? after)
     {

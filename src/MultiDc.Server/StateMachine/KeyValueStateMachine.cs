@@ -54,6 +54,7 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
         using var view = state.OpenView();
         (isMarked, Split) = (false, SplitState.None);
         LoadTrackers(null);
+        sessionsWithEntries.Clear();
         await foreach (var row in view.ScanAsync(StateRows.FirstSession, StateRows.AfterSessions))
         {
             if (StateRows.IsTransactionMark(row))
@@ -74,7 +75,9 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
                 continue;
             }
 
-            known.Add((StateRows.SessionOfRow(row.Key.Span), StateRows.DecodeSession(row.Value.Span)));
+            var session = StateRows.SessionOfRow(row.Key.Span);
+            known.Add((session, StateRows.DecodeSession(row.Value.Span)));
+            NoteEntries(session, StateRows.DecodeAnswer(row.Value));
         }
 
         sessions.Load(known);
@@ -186,14 +189,12 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
             case WriteCommand write:
                 if (!sessions.TryGet(write.Session, out var record))
                 {
-                    return new(new Rejected(RejectionReason.SessionExpired, "the shard does not know the session, or has forgotten it"));
+                    return new(ExpiredSession);
                 }
 
                 if (write.Sequence.Value < record.LastSequence.Value)
                 {
-                    // A delayed copy of a write; its caller has already made later ones. The write may have been applied, but its result is
-                    // forgotten.
-                    return new(new Unknown("the session has already made later writes"));
+                    return new(ResultOfOvertakenWrite(record));
                 }
 
                 if (write.Sequence.Value > record.LastSequence.Value && RefusalBySplit(index, write.Operation) is { } refusal)
@@ -212,6 +213,7 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
                     var (outcome, answer, answerBytes) = await ApplyAsync(index, write.Operation);
                     record = new(write.Sequence, index, outcome, new(index.Value));
                     Remember(write.Session, record, answerBytes);
+                    NoteEntries(write.Session, answer);
                     return new(ResultOf(write.Session, record, answer));
                 }
 
@@ -280,6 +282,7 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
         if (sessions.Set(session, record) is { } forgotten)
         {
             limitsMet.Remove(forgotten);
+            sessionsWithEntries.Remove(forgotten);
             changed[StateRows.SessionKey(forgotten)] = null;
         }
     }
