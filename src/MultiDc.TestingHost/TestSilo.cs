@@ -128,6 +128,7 @@ public sealed class TestSilo
         // In the environment "Development", every host of Orleans analyzes all serializers at its start.
         var host = await Task.Run(() => TestClusterHostFactory.CreateSiloHost(orleansName, configuration, builder => builder
             .UseEnvironment(Environments.Production)
+            .ConfigureAppConfiguration(static sources => sources.AddInMemoryCollection(MultiDc.Client.Hosting.SettingsFile.NoApplication))
             .ConfigureLogging(logging => cluster.Log.AddTo(logging, Name))
             .UseOrleans(Configure)));
         using var patience = new CancellationTokenSource(StartPatience);

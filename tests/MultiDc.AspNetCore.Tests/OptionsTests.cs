@@ -16,6 +16,7 @@ public sealed class OptionsTests : IDisposable
 
     [Theory]
     [InlineData("code", "setting", "Production", "code")]
+    [InlineData("default", "shop", "Production", "default")]
     [InlineData(null, "setting", "Production", "setting")]
     [InlineData(null, "default", "Production", "default")]
     [InlineData(null, null, "Development", "default")]
@@ -91,7 +92,9 @@ public sealed class OptionsTests : IDisposable
             Add(host, feature);
         }));
 
+        // UseMultiDcApplication refuses 'default' in the setting, so the step that keeps the keys must be the option.
         Assert.Contains("has no name", refusal.Message);
+        Assert.Contains("options.Application = \"default\"", refusal.Message);
         Assert.Empty(await farm.KeysAsync());
     }
 

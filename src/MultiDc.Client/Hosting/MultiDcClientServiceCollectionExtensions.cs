@@ -50,6 +50,7 @@ public static class MultiDcClientServiceCollectionExtensions
             return services;
         }
 
+        SettingsFile.Import(configuration);
         var options = ClientConfiguration.OfDefault(configuration, configure);
         MultiDcClientServices.RequireOutside(options);
         MultiDcClientServices.Add(services, options, options.Ignored, static _ => null);

@@ -39,7 +39,6 @@ public static class MultiDcHostApplicationBuilderExtensions
         this IHostApplicationBuilder builder, Action<MultiDcClientOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        SettingsFile.Import(builder.Configuration);
         builder.Services.AddMultiDcClient(builder.Configuration, configure);
         MultiDcHealthChecksBuilderExtensions.TryAdd(builder.Services, "multidc", MultiDcHealthChecksBuilderExtensions.Create);
         return builder;
@@ -57,7 +56,8 @@ public static class MultiDcHostApplicationBuilderExtensions
     /// <param name="connectionName">The name of the string in <c>ConnectionStrings</c>.</param>
     /// <param name="configure">Overrides the configuration.</param>
     /// <exception cref="OptionsValidationException">
-    /// The string is missing, the options are not valid, or the host has another client without a key.
+    /// The string is missing, the options are not valid, the file in <c>MultiDc:Orleans:SettingsFile</c> names a system too, or the host
+    /// has another client without a key.
     /// </exception>
     /// <example>
     /// <code>
@@ -69,6 +69,7 @@ public static class MultiDcHostApplicationBuilderExtensions
         this IHostApplicationBuilder builder, string connectionName, Action<MultiDcClientOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
+        SettingsFile.Import(builder.Configuration, connectionName);
         MultiDcClientServices.AddNamed(
             builder.Services, connectionName, ClientConfiguration.OfName(builder.Configuration, connectionName, configure));
         MultiDcHealthChecksBuilderExtensions.TryAdd(builder.Services, "multidc", MultiDcHealthChecksBuilderExtensions.Create);

@@ -15,6 +15,10 @@ internal static class SettingsFile
 
     private const string Variable = "MultiDc__Orleans__SettingsFile";
 
+    /// <summary>The last source of a process that runs no application, but may share the environment and appsettings.json of one.</summary>
+    public static IEnumerable<KeyValuePair<string, string?>> NoApplication =>
+        [new(Setting, ""), new($"ConnectionStrings:{ClientConfiguration.DefaultName}", null)];
+
     /// <summary>The file that a host's configuration or the environment names. Null or empty if there is none.</summary>
     public static string? Find(IConfiguration? configuration)
     {
@@ -29,22 +33,22 @@ internal static class SettingsFile
     }
 
     /// <summary>Imports the file that <see cref="Find"/> returns, if any. The call can be repeated.</summary>
-    /// <inheritdoc cref="Import(string, IConfiguration)" path="/exception"/>
-    public static void Import(IConfiguration? configuration)
+    /// <inheritdoc cref="Import(string, IConfiguration, string)" path="/exception"/>
+    public static void Import(IConfiguration? configuration, string connectionName = ClientConfiguration.DefaultName)
     {
         if (configuration is not null && Find(configuration) is { Length: > 0 } file)
         {
-            Import(file, configuration);
+            Import(file, configuration, connectionName);
         }
     }
 
     /// <exception cref="OptionsValidationException">The file cannot be read, or contradicts the configuration.</exception>
-    public static void Import(string file, IConfiguration configuration)
+    public static void Import(string file, IConfiguration configuration, string connectionName = ClientConfiguration.DefaultName)
     {
         var imported = Read(file);
-        if (imported.GetSection("MultiDc:Datacenters").Exists() && !string.IsNullOrEmpty(configuration.GetConnectionString("multidc")))
+        if (imported.GetSection("MultiDc:Datacenters").Exists() && !string.IsNullOrEmpty(configuration.GetConnectionString(connectionName)))
         {
-            throw Refuse($"both ConnectionStrings:multidc and {Setting} ({file}) name a system. Remove one of them");
+            throw Refuse($"both ConnectionStrings:{connectionName} and {Setting} ({file}) name a system. Remove one of them");
         }
 
         var missing = new Dictionary<string, string?>();

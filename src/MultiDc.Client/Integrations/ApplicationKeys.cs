@@ -50,7 +50,8 @@ internal static class ApplicationKeys
         {
             yield return "MultiDc: the application has no name, so it would share its keys with other applications. " +
                 $"Set the option Application or the setting {Setting}, to the same name in all datacenters. " +
-                $"To keep the keys that it has written without a name, use the name '{Unnamed}'";
+                "To keep the keys that it has written without a name, set the option of each feature, " +
+                $"as in AddMultiDcCache(options => options.Application = \"{Unnamed}\")";
         }
         else if (application is not { Length: > 0 and <= Names.MaxLength }
             || !application.All(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_'))

@@ -42,10 +42,7 @@ internal static class SiloHost
         var (multiDc, silo) = SiloConfiguration.Read(configuration);
         SiloMemory.Limit(multiDc, silo.Store);
         var builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(new());
-        builder.Configuration.AddConfiguration(configuration);
-
-        // It belongs to an application that shares the file appsettings.json. This process runs no application.
-        builder.Configuration.AddInMemoryCollection([new("ConnectionStrings:multidc", null)]);
+        builder.Configuration.AddConfiguration(configuration).AddInMemoryCollection(Client.Hosting.SettingsFile.NoApplication);
         builder.Logging.AddConfiguration(configuration.GetSection("Logging"));
         builder.Logging.AddSimpleConsole(static console =>
         {

@@ -12,11 +12,11 @@ internal sealed class FilterCatalog(IServiceProvider services, IOptions<MultiDcG
 {
     private readonly ConcurrentDictionary<(Type Grain, Type Request), CacheScope> scopes = new();
 
-    private Type[] SiloFilters =>
-        field ??= [.. OrleansRuntime.IncomingFiltersOf(services).Select(ApplicationFilters.TypeOf).Where(IsOfApplication)];
+    private Type[] SiloFilters => field ??= [.. OfApplication(OrleansRuntime.IncomingFiltersOf(services))];
 
-    /// <summary>True if a filter of the application sees the calls to this grain.</summary>
-    public bool HasFilters(object? grain) => SiloFilters.Length > 0 || grain is IIncomingGrainCallFilter;
+    /// <summary>The classes of those filters that are neither Orleans' nor MultiDc's.</summary>
+    public static IEnumerable<Type> OfApplication(IEnumerable<IIncomingGrainCallFilter> filters) =>
+        filters.Select(ApplicationFilters.TypeOf).Where(IsOfApplication);
 
     /// <inheritdoc cref="CacheScopeProbe"/>
     public CacheScope ScopeOf(Type grainClass, Type request) =>

@@ -21,8 +21,21 @@ internal static class StreamGrains
     public static bool IsDelivery(IInvokable? request) => request is not null
         && Deliveries.GetOrAdd(request.GetInterfaceType(), static type => type.IsDefined(typeof(StreamDeliveryAttribute), inherit: false));
 
+    /// <summary>True if the only argument is an <see cref="IStreamDelivery"/>.</summary>
+    public static bool CarriesEvents(IInvokable request) => request.GetMethodName() == "DeliverAsync" && IsDelivery(request);
+
     /// <summary>True if a stream asks its consumer how far a delivery has come. The call runs no code of the application.</summary>
     public static bool IsProgressQuestion(IInvokable request) => request.GetMethodName() == "FindProgressAsync" && IsDelivery(request);
+}
+
+/// <summary>The events of one call from a stream to a consumer.</summary>
+internal interface IStreamDelivery
+{
+    /// <summary>The serialized request context of the first event. Empty if there is none.</summary>
+    byte[] FirstContext { get; }
+
+    /// <summary>Keeps the events before the first one that has another request context.</summary>
+    IStreamDelivery CutAtNextContext();
 }
 
 /// <summary>Marks the interfaces of consumers. The relay delivers their calls also to grains that are not global.</summary>

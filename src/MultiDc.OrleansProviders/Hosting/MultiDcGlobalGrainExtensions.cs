@@ -16,6 +16,7 @@ using MultiDc.OrleansProviders.Reminders;
 using MultiDc.OrleansProviders.Shared;
 using Orleans.Configuration;
 using Orleans.Metadata;
+using Orleans.Serialization.Configuration;
 
 namespace Orleans.Hosting;
 
@@ -135,7 +136,7 @@ public static class MultiDcGlobalGrainExtensions
     {
         if (TryAddRelay<ClientMessagingOptions>(builder.Services))
         {
-            builder.Services.Insert(0, ServiceDescriptor.Singleton<IIncomingGrainCallFilter, OriginalCaller>());
+            builder.Services.Insert(0, ServiceDescriptor.Singleton<IIncomingGrainCallFilter, IncomingClientFilter>());
         }
 
         ApplicationConnections.AddTo(builder.Services);
@@ -154,7 +155,8 @@ public static class MultiDcGlobalGrainExtensions
         OrleansPackages.Check.Run(services);
         var runtime = services.Last(static service => service.ServiceType == typeof(IGrainReferenceRuntime)).ImplementationType
             ?? throw new InvalidOperationException("Call UseMultiDcGlobalGrains() before whatever replaces IGrainReferenceRuntime.");
-        services.RemoveAll<IGrainReferenceRuntime>().AddSingleton<GlobalTypes>()
+        services.RemoveAll<IGrainReferenceRuntime>().AddSingleton<GlobalTypes>().AddSingleton<DeliveryContext>()
+            .Configure<TypeManifestOptions>(RelaySeal.Register)
             .AddSingleton(provider => new ClusterDelivery(provider, runtime))
             .AddSingleton(static provider => CreateRuntime(provider, provider.GetRequiredService<IOptions<TMessaging>>().Value));
         return true;

@@ -1,3 +1,5 @@
+using MultiDc.OrleansProviders.GlobalGrains;
+
 namespace MultiDc.OrleansStreams.Core;
 
 [GenerateSerializer, Immutable, Alias("MultiDc.Streams.DeliveredEvent")]
@@ -7,7 +9,7 @@ internal readonly record struct DeliveredEvent([property: Id(0)] Position Positi
 [GenerateSerializer, Immutable, Alias("MultiDc.Streams.Delivery")]
 internal sealed record Delivery(
     [property: Id(0)] string Stream, [property: Id(1)] Subscriber Subscriber, [property: Id(2)] long Epoch,
-    [property: Id(3)] Position Cursor, [property: Id(4)] DeliveredEvent[] Events)
+    [property: Id(3)] Position Cursor, [property: Id(4)] DeliveredEvent[] Events) : IStreamDelivery
 {
     /// <summary>If set, the events after the cursor and up to this one were deleted.</summary>
     [Id(5)]
@@ -22,6 +24,14 @@ internal sealed record Delivery(
     public Position[]? ParkedLater { get; init; }
 
     public bool IsEmpty => Events.Length == 0 && LostThrough is null && Parked is null;
+
+    byte[] IStreamDelivery.FirstContext => Events is [var first, ..] ? first.Event.Context : [];
+
+    /// <summary>Counts the consecutive events that have the same request context, which may name a user or a tenant.</summary>
+    public static int CountBatch(DeliveredEvent[] events, int first) =>
+        events.Skip(first).TakeWhile(one => one.Event.Context.AsSpan().SequenceEqual(events[first].Event.Context)).Count();
+
+    IStreamDelivery IStreamDelivery.CutAtNextContext() => this with { Events = Events[..CountBatch(Events, 0)] };
 }
 
 internal enum DeliveryStatus

@@ -1,6 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using MultiDc.OrleansProviders.GlobalGrains;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GrainStorage;
 using MultiDc.OrleansStreams.Core;
@@ -29,8 +28,6 @@ internal sealed class GrainConsumer(IGrainContext context) : Consumer, IStreamEx
         (isWorker ??= context.GrainInstance?.GetType().IsDefined(typeof(StatelessWorkerAttribute), inherit: true)) == true;
 
     private WorkerDeliveries Workers => context.ActivationServices.GetRequiredService<WorkerDeliveries>();
-
-    private FilterCatalog Filters => field ??= context.ActivationServices.GetRequiredService<FilterCatalog>();
 
     public static GrainConsumer Of(IGrainContext context) => (GrainConsumer)context.GetGrainExtension<IStreamExtension>();
 
@@ -71,12 +68,6 @@ internal sealed class GrainConsumer(IGrainContext context) : Consumer, IStreamEx
             {
                 attaching.Remove(id);
             }
-        }
-
-        // Call filters have seen only the first event's request context. The stream sends the events that remain in another call.
-        if (delivery.Events.Length > 1 && Filters.HasFilters(context.GrainInstance))
-        {
-            delivery = delivery with { Events = delivery.Events[..Receiver.CountBatch(delivery.Events, 0)] };
         }
 
         hasLackedHandler |= !Receivers.ContainsKey(id);

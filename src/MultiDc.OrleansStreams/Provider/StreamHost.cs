@@ -146,7 +146,7 @@ internal sealed class StreamHost(StreamName name, Ownership ownership, DurableSt
         return provider.Grains.GetConsumer(subscriber.ToGrainId());
     }
 
-    // As in Orleans, call filters and the consumer's activation see the producer's request context.
+    // As in Orleans, outgoing filters and the consumer's activation see the producer's request context.
     private void ImportContext(Delivery delivery)
     {
         try
@@ -159,7 +159,7 @@ internal sealed class StreamHost(StreamName name, Ownership ownership, DurableSt
         }
         catch (Exception exception)
         {
-            // The consumer may know the types that this silo lacks. Otherwise it fails, and the event is parked.
+            // The consumer may know the types that this silo lacks. It reads the context before its filters run, or else fails.
             provider.Context.Logger.TaskFailed(LogLevel.Debug, name, "read a request context", exception.Message);
         }
     }

@@ -40,10 +40,6 @@ internal sealed class Receiver(StreamName stream, Subscriber subscriber, IEventH
         }
     }
 
-    /// <summary>Counts the consecutive events that have the same request context, which may name a user or a tenant.</summary>
-    public static int CountBatch(DeliveredEvent[] events, int first) =>
-        events.Skip(first).TakeWhile(one => one.Event.Context.AsSpan().SequenceEqual(events[first].Event.Context)).Count();
-
     /// <summary>The last handled event while a delivery of this epoch is in progress, and otherwise null.</summary>
     public Position? FindProgress(long ofEpoch)
     {
@@ -164,7 +160,7 @@ internal sealed class Receiver(StreamName stream, Subscriber subscriber, IEventH
         var beganAt = time.GetTimestamp();
         while (done < events.Length && time.GetElapsedTime(beganAt) < TimeSlice && HandlerFor(delivery) is { } current)
         {
-            var next = new ArraySegment<DeliveredEvent>(events, done, current.TakesBatches ? CountBatch(events, done) : 1);
+            var next = new ArraySegment<DeliveredEvent>(events, done, current.TakesBatches ? Delivery.CountBatch(events, done) : 1);
             try
             {
                 await current.HandleAsync(next);

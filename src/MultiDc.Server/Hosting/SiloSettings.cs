@@ -88,12 +88,14 @@ internal sealed record SiloSettings(MultiDcOptions Options, MultiDcClientOptions
         long? IfGiven(string name, long? bytes) => string.IsNullOrWhiteSpace(section[name]) ? null : bytes;
     }
 
-    // The silo's own client would take the writes that were meant for that system.
-    private static void RequireNoOtherSystem(IConfiguration configuration)
+    /// <summary>The silo's own client would take the writes that were meant for that system.</summary>
+    /// <exception cref="OptionsValidationException">A connection string or a settings file names a system.</exception>
+    public static void RequireNoOtherSystem(IConfiguration? configuration)
     {
-        foreach (var setting in new[] { $"ConnectionStrings:{ClientConfiguration.DefaultName}", SettingsFile.Setting })
+        const string Text = $"ConnectionStrings:{ClientConfiguration.DefaultName}";
+        foreach (var (setting, value) in new[] { (Text, configuration?[Text]), (SettingsFile.Setting, SettingsFile.Find(configuration)) })
         {
-            if (!string.IsNullOrEmpty(configuration[setting]))
+            if (!string.IsNullOrEmpty(value))
             {
                 Require([$"{setting} names a system, but this silo calls UseMultiDc() and would store the data itself. To use that system, "
                     + "remove the call. To host MultiDc here, remove the setting"]);

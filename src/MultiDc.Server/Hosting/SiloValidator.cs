@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Options;
 using MultiDc.Routing.Links;
 using MultiDc.Server.Basics;
@@ -14,11 +15,13 @@ namespace MultiDc.Server.Hosting;
 /// </summary>
 internal sealed partial class SiloValidator(
     SiloSettings settings, IOptions<EndpointOptions> endpoints, IOptions<ClusterOptions> cluster, OpenPorts ports,
-    ILogger<SiloValidator> logger)
+    ILogger<SiloValidator> logger, IConfiguration? configuration = null)
     : IConfigurationValidator
 {
     public void ValidateConfiguration()
     {
+        // UseMultiDc has not seen a source that was added later, and AddOrleans has shown it none at all.
+        SiloSettings.RequireNoOtherSystem(configuration);
         foreach (var setting in settings.DoubtfulSettings)
         {
             Client.Hosting.ClientSettings.LogDoubtful(logger, setting.Warning);

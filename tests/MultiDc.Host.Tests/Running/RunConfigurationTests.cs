@@ -1,6 +1,8 @@
 using System.Collections;
+using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Host.Running;
 using MultiDc.Host.Silo;
+using MultiDc.Server.Hosting;
 
 namespace MultiDc.Host.Tests.Running;
 
@@ -42,6 +44,23 @@ public sealed class RunConfigurationTests : IDisposable
         var own = RunConfiguration.Read(folder.Path, null, [new("MultiDc:Datacenters:0:Name", "x")]);
         Assert.Equal(["--set"], own.Sources);
         Assert.Null(own.Values["MultiDc:DataFolder"]);
+    }
+
+    [Fact]
+    public async Task A_silo_ignores_the_settings_file_of_an_application_in_the_same_environment()
+    {
+        const string Variable = "MultiDc__Orleans__SettingsFile";
+        var configuration = RunConfiguration.Read(folder.Path, null, [new("MultiDc:DataFolder", Path.Combine(folder.Path, "data"))]);
+        Environment.SetEnvironmentVariable(Variable, Path.Combine(folder.Path, "multidc.json"));
+        try
+        {
+            using var host = await SiloHost.BuildAsync(configuration.Values, CancellationToken.None);
+            Assert.Empty(host.Services.GetRequiredService<SiloSettings>().DoubtfulSettings);
+        }
+        finally
+        {
+            Environment.SetEnvironmentVariable(Variable, null);
+        }
     }
 
     [Fact]

@@ -145,7 +145,7 @@ public sealed class RuleTests : ProviderTests
             Line(keys.Owner(Given.Ada), Claim.ReservedFor("us") with { FollowsCallers = true }),
             string.Join(' ', Enum.GetValues<CacheStep>().Select(static step => $"{step}={step:D}")),
             Convert.ToHexString(serializer.SerializeToArray<object>(new CacheGrant(3, TimeSpan.FromSeconds(2), [1, 2], IsShared: true))),
-            $"{OriginalCaller.Key} {Convert.ToHexString(serializer.SerializeToArray<object>(KeyValuePair.Create(Given.Ada, Given.Ada)))}",
+            $"{OriginalCaller.Key} {Convert.ToHexString(serializer.SerializeToArray(OriginalCaller.ClaimOf(Given.Ada, Given.Ada)))}",
         ];
         var file = Repository.PathOf("tests/MultiDc.OrleansProviders.Tests/Formats/global-grains-1-extended.txt");
         if (Environment.GetEnvironmentVariable("MULTIDC_REWRITE") == "1")

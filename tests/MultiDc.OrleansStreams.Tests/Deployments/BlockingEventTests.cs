@@ -79,6 +79,47 @@ public sealed class BlockingEventTests(DeploymentWorld world)
         await world.ExpectAtLeastOnceAsync(stream.Key, "hang", "allowed", Parked, "next");
     }
 
+    [Theory]
+    [InlineData("us")]
+    [InlineData("us/guarded")]
+    public async Task A_call_filter_sees_a_user_that_the_silo_of_the_stream_cannot_read(string key)
+    {
+        var stream = NewStream(key);
+
+        await PublishAsync(stream, new ForeignUser("mallory"), "forbidden");
+        await PublishAsync(stream, new ForeignUser("ada"), "next");
+
+        Assert.Equal("eu", await stream.FindClusterAsync());
+        await world.ExpectAtLeastOnceAsync(stream.Key, Parked, "next");
+    }
+
+    [Theory]
+    [InlineData("client")]
+    [InlineData("us")]
+    public async Task The_call_filter_of_a_subscriber_outside_grains_sees_the_user_of_each_event(string host)
+    {
+        var stream = new TestStream(world, "patient");
+        var inbox = World.NewKey();
+        var published = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await world.RetryAsync(
+            () => stream.In(host).SubscribeAsync(HandleAsync, error => world.Journal.AddAsync(inbox, error.GetType().Name)));
+        await PublishAsync(stream, "ada", "first");
+
+        // These events gather while the handler waits, so they are sent together.
+        await PublishAsync(stream, "ada", "allowed");
+        await PublishAsync(stream, "mallory", "forbidden");
+        await PublishAsync(stream, "ada", "next");
+        published.SetResult();
+
+        await world.ExpectAtLeastOnceAsync(inbox, "first", "allowed", Parked, "next");
+
+        async Task HandleAsync(string item, StreamSequenceToken? token)
+        {
+            await published.Task;
+            await world.Journal.AddAsync(inbox, item);
+        }
+    }
+
     [Fact]
     public async Task An_operator_parks_the_event_in_which_a_handler_hangs()
     {
@@ -97,7 +138,7 @@ public sealed class BlockingEventTests(DeploymentWorld world)
 
     private TestStream NewStream(string home) => new(world, "patient") { Space = Obedient.Space, Key = World.NewKey(home) };
 
-    private async Task PublishAsync(TestStream stream, string user, params string[] items)
+    private async Task PublishAsync(TestStream stream, object user, params string[] items)
     {
         RequestContext.Set("user", user);
         await world.RetryAsync(() => stream.In("eu").OnNextBatchAsync(items));

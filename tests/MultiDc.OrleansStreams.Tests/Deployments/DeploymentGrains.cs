@@ -1,6 +1,9 @@
+using Microsoft.Extensions.Options;
 using MultiDc.OrleansProviders;
+using MultiDc.OrleansStreams.Provider;
 using MultiDc.OrleansStreams.Tests.Clusters;
 using Orleans.Concurrency;
+using Orleans.Configuration;
 using Orleans.Streams.Core;
 
 namespace MultiDc.OrleansStreams.Tests.Deployments;
@@ -96,14 +99,32 @@ public sealed class SlowWorker(Journal journal) : Grain, IGrainWithStringKey, IS
     }
 }
 
+/// <summary>A user in the request context that only the cluster us can read.</summary>
+[Immutable]
+public sealed record ForeignUser(string Name)
+{
+    [GenerateSerializer, Alias("deployments.user")]
+    internal record struct Surrogate([property: Id(0)] string Name);
+
+    [RegisterConverter]
+    internal sealed class Converter(IOptions<ClusterOptions> cluster) : IConverter<ForeignUser, Surrogate>
+    {
+        public ForeignUser ConvertFromSurrogate(in Surrogate surrogate) =>
+            cluster.Value.ClusterId == "us" ? new(surrogate.Name) : throw new TypeLoadException("This process lacks the type.");
+
+        public Surrogate ConvertToSurrogate(in ForeignUser value) => new(value.Name);
+    }
+}
+
 /// <summary>Rejects the user mallory. A grain whose key contains "guarded" also rejects calls without a user.</summary>
 public sealed class UserFilter : IIncomingGrainCallFilter
 {
     public Task Invoke(IIncomingGrainCallContext context)
     {
-        var user = RequestContext.Get("user");
+        var user = (RequestContext.Get("user") as ForeignUser)?.Name ?? RequestContext.Get("user");
         var needsUser = context.Grain is Obedient && $"{context.TargetId.Key}".Contains("guarded", StringComparison.Ordinal);
-        var isForbidden = context.Grain is IStreamSubscriptionObserver && (user is "mallory" || (needsUser && user is null));
+        var isForbidden = context.Grain is IStreamSubscriptionObserver or ClientConsumer
+            && (user is "mallory" || (needsUser && user is null));
         return isForbidden ? throw new UnauthorizedAccessException($"'{user}' is not welcome.") : context.Invoke();
     }
 }

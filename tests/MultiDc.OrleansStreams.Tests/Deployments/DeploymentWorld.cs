@@ -71,7 +71,8 @@ public sealed class DeploymentWorld : World
             static options => options.Classes.RemoveWhere(static type => type.IsDefined(typeof(OnWorkersAttribute), inherit: false)));
     }
 
-    public override void ConfigureClient(IClientBuilder client) => client.AddMultiDcStreams("patient").AddMultiDcStreams("hasty");
+    public override void ConfigureClient(IClientBuilder client) =>
+        client.AddMultiDcStreams("patient").AddMultiDcStreams("hasty").Services.AddSingleton<IIncomingGrainCallFilter, UserFilter>();
 
     private static void Shorten(MultiDcStreamOptions options)
     {

@@ -66,6 +66,11 @@ internal sealed class IncomingFilter(IServiceProvider services) : IIncomingGrain
             return ServePeerAsync(context);
         }
 
+        if (StreamGrains.CarriesEvents(context.Request))
+        {
+            services.GetRequiredService<DeliveryContext>().Show(context);
+        }
+
         if (!Types.Contains(context.TargetId.Type) || context.TargetContext.GetComponent<Ownership>() is not { } ownership)
         {
             return context.Invoke();

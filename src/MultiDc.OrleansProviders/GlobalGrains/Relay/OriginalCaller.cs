@@ -7,21 +7,23 @@ namespace MultiDc.OrleansProviders.GlobalGrains.Relay;
 /// Shows call filters who has made a relayed call, instead of the silo that has handed it to Orleans. The caller travels in the request
 /// context, because observers and grains that are not global get no <see cref="Envelope"/>.
 /// </summary>
-/// <remarks>It is the first incoming filter of a client. In a silo, <see cref="IncomingFilter"/> does its work.</remarks>
-internal sealed class OriginalCaller : IIncomingGrainCallFilter
+internal static class OriginalCaller
 {
     /// <summary>
-    /// In the request context: the target and the caller. This is a format on the wire. A receiver without the relay leaves the entry in
-    /// its context, so the target keeps it from applying to further calls.
+    /// In the request context: the target, the caller and a <see cref="RelaySeal"/>. This is a format on the wire. A grain sees the entry
+    /// while it is activated, so the target keeps it from applying to other grains.
     /// </summary>
     public const string Key = "multidc.caller";
+
+    /// <summary>The value of the entry.</summary>
+    public static object ClaimOf(GrainId target, GrainId caller) => (target, caller, (object)new RelaySeal());
 
     /// <summary>Names the caller in the next message to the call's target, unless that is the sender anyway.</summary>
     public static void Announce(RelayedCall call, GrainId sender)
     {
         if (call.Caller is { } caller && caller != sender)
         {
-            RequestContext.Set(Key, KeyValuePair.Create(call.Target, caller));
+            RequestContext.Set(Key, ClaimOf(call.Target, caller));
         }
         else
         {
@@ -38,16 +40,10 @@ internal sealed class OriginalCaller : IIncomingGrainCallFilter
         }
 
         RequestContext.Remove(Key);
-        if (entry is KeyValuePair<GrainId, GrainId>(var target, var caller) && target == context.TargetId
+        if (entry is ValueTuple<GrainId, GrainId, object>(var target, var caller, RelaySeal) && target == context.TargetId
             && !ClientIds.IsExternal(context.SourceId))
         {
             IncomingCalls.ShowSource(context, caller);
         }
-    }
-
-    public Task Invoke(IIncomingGrainCallContext context)
-    {
-        Show(context);
-        return context.Invoke();
     }
 }

@@ -1,6 +1,8 @@
 using MultiDc.OrleansProviders.GlobalGrains;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GlobalGrains.Relay;
+using Orleans.CodeGeneration;
+using Orleans.Serialization;
 using Orleans.Serialization.Invocation;
 
 namespace MultiDc.OrleansProviders.Tests.GlobalGrains.Filters;
@@ -90,6 +92,29 @@ public sealed class FilterTests(FilterWorld fixture) : IClassFixture<FilterWorld
         Assert.Equal("signed", await CallAsync(route, guarded, nameof(IVaultGrain.SignAsync)));
     }
 
+    [Theory, MemberData(nameof(Routes))]
+    public Task A_filter_sees_and_refuses_a_one_way_call(string route) => CompareAsync(route, nameof(IVaultGrain.PokeAsync));
+
+    [Theory, MemberData(nameof(Routes))]
+    public Task A_filter_sees_and_refuses_an_enumeration(string route) => CompareAsync(route, nameof(IVaultGrain.ListAsync));
+
+    [Theory, MemberData(nameof(Routes))]
+    public Task A_filter_sees_and_refuses_a_transactional_call(string route) => CompareAsync(route, nameof(IVaultGrain.TransactAsync));
+
+    [Theory, InlineData(Reference), InlineData("vault")]
+    public async Task A_filter_sees_the_reminder_service_that_has_fired(string type)
+    {
+        var vault = NewVault(type);
+        var all = ReminderServicesOf("us", "us2", "eu", "mars", "moon");
+        var ticks = RuleOf(vault).Ticks;
+
+        await VaultAt("us", vault).RemindAsync();
+        await World.UntilAsync(() => ticks.Except(all).Any() || !ReminderServicesOf("eu", "mars").Except(ticks).Any());
+        await VaultAt("us", vault).StopRemindingAsync();
+
+        Assert.Empty(ticks.Except(all));
+    }
+
     [Theory, InlineData("grain in us2"), InlineData("grain in eu"), InlineData("client of us")]
     public async Task A_predicate_lets_a_request_interleave_by_its_class(string route)
     {
@@ -110,6 +135,16 @@ public sealed class FilterTests(FilterWorld fixture) : IClassFixture<FilterWorld
         var observer = new Observer();
 
         Assert.Equal(vault, await VaultAt(host, vault).AskAsync(GrainsOf(host).CreateObjectReference<IVaultObserver>(observer)));
+        GC.KeepAlive(observer);
+    }
+
+    [Fact]
+    public async Task A_client_without_the_relay_can_read_a_call_that_names_its_caller()
+    {
+        var observer = new Observer();
+        var id = GrainsOf("plain client of us").CreateObjectReference<IVaultObserver>(observer).GetGrainId();
+
+        Assert.NotNull(await VaultAt("eu", NewVault("vault", "eu")).AskAsync(GrainsOf("eu").GetGrain<IVaultObserver>(id)));
         GC.KeepAlive(observer);
     }
 
@@ -139,6 +174,19 @@ public sealed class FilterTests(FilterWorld fixture) : IClassFixture<FilterWorld
         await ExpectAsync(Refused, banned, vault);
     }
 
+    [Theory, InlineData("grain in eu"), InlineData("eu"), InlineData("client of eu")]
+    public async Task A_hit_that_skips_a_declared_filter_answers_neither_another_request_class_nor_another_token(string route)
+    {
+        var vault = NewVault("vault.skippable", "moon");
+        (RuleOf(vault).RefusesAdmins, RuleOf(vault).Now) = (true, 3);
+        RequestContext.Set("expires", 4);
+        await UntilHitAsync(vault, () => CallAsync(route, vault));
+
+        await ExpectAsync(Refused, route, vault, Audit);
+        RequestContext.Set("expires", 3);
+        await ExpectAsync(Refused, route, vault);
+    }
+
     [Fact]
     public async Task Without_filters_all_callers_share_a_result_whatever_their_baggage()
     {
@@ -159,7 +207,7 @@ public sealed class FilterTests(FilterWorld fixture) : IClassFixture<FilterWorld
         foreach (var type in new[] { Reference, "vault" })
         {
             var vault = NewVault(type);
-            RequestContext.Set(OriginalCaller.Key, KeyValuePair.Create(vault, Admin));
+            RequestContext.Set(OriginalCaller.Key, ClaimAsReadBy(client, vault));
             RequestContext.Set(OutgoingFilter.SwitchKey, 1UL);
             RequestContext.Set(StreamGrains.ClusterKey, "moon");
             RequestContext.Set(ActivationGuard.InvitationKey, vault);
@@ -173,11 +221,31 @@ public sealed class FilterTests(FilterWorld fixture) : IClassFixture<FilterWorld
     {
         var vault = NewVault(Reference);
         var courier = GrainsOf("client of us").GetGrain<ICourierGrain>($"{vault}");
-        RequestContext.Set(OriginalCaller.Key, KeyValuePair.Create(vault, Admin));
+        RequestContext.Set(OriginalCaller.Key, ClaimAsReadBy("client of us", vault));
 
         Assert.Equal(Secret, await courier.ReadWhenActivatedAsync());
 
         Assert.Equal(courier.GetGrainId(), RuleOf(vault).Seen!.Source);
+    }
+
+    // A silo of 0.6.0, or one without the relay, reads the context as the plain client does, and sends it on without MultiDc's filters.
+    [Theory, InlineData(Reference), InlineData("vault")]
+    public async Task A_client_cannot_name_a_caller_through_a_silo_that_passes_its_context_on(string type)
+    {
+        var vault = NewVault(type);
+        var expected = await SeeAsync("us", vault);
+        var unfiltered = World.ServicesOf("us2").GetRequiredService<ClusterDelivery>().CreateRuntime([]);
+
+        Assert.Equal(Admin, await SendAsync(ClaimAsReadBy("us2", vault)));
+        Assert.Equal((await SeeAsync("us2", vault)).Source, await SendAsync(ClaimAsReadBy("plain client of us", vault)));
+
+        async Task<GrainId?> SendAsync(object claim)
+        {
+            RequestContext.Set(OriginalCaller.Key, claim);
+            var request = (IInvokable)Activator.CreateInstance(expected.Request)!;
+            await unfiltered.InvokeMethodAsync<string>((GrainReference)VaultAt("us2", vault), request, InvokeMethodOptions.None);
+            return RuleOf(vault).Seen!.Source;
+        }
     }
 
     [Fact]
@@ -225,6 +293,36 @@ public sealed class FilterTests(FilterWorld fixture) : IClassFixture<FilterWorld
 
     private IVaultGrain VaultAt(string host, GrainId vault) => GrainsOf(host).GetGrain<IVaultGrain>(vault);
 
+    private GrainId?[] ReminderServicesOf(params string[] silos) =>
+        [.. silos.Select(silo => ((IGrainContext)World.ServicesOf(silo).GetRequiredService<IReminderService>()).GrainId)];
+
+    // What a silo would put into the request context to name the admin as the caller.
+    private object ClaimAsReadBy(string host, GrainId vault)
+    {
+        var bytes = World.ServicesOf("us").GetRequiredService<Serializer>().SerializeToArray(OriginalCaller.ClaimOf(vault, Admin));
+        return fixture.ServicesOf(host).GetRequiredService<Serializer>().Deserialize<object>(bytes)!;
+    }
+
+    // The first call activates the grain, and the second finds it active.
+    private async Task CompareAsync(string route, string method)
+    {
+        var expected = await SeeAsync(route, NewVault(Reference), method);
+        foreach (var type in new[] { Reference, "vault" })
+        {
+            var vault = NewVault(type);
+            Assert.Equal(expected, await SeeAsync(route, vault, method));
+            Assert.Equal(expected, await SeeAsync(route, vault, method));
+
+            // A one-way call reports no refusal, and a transaction wraps it.
+            RuleOf(vault).BannedCaller = expected.Source;
+            await Record.ExceptionAsync(() => CallAsync(route, vault, method));
+            await World.UntilAsync(() => !RuleOf(vault).Refused.IsEmpty || RunsOf(vault) > 2);
+
+            Assert.Equal(expected, Assert.Single(RuleOf(vault).Refused));
+            Assert.Equal(2, RunsOf(vault));
+        }
+    }
+
     private async Task<string> CallAsync(string route, GrainId vault, string method = Read)
     {
         var host = route.Replace(ByGrain, "");
@@ -249,7 +347,11 @@ public sealed class FilterTests(FilterWorld fixture) : IClassFixture<FilterWorld
 
     private async Task<SeenCall> SeeAsync(string route, GrainId vault, string method = Read)
     {
+        var runs = RunsOf(vault);
         Assert.Equal(Secret, await CallAsync(route, vault, method));
+
+        // A one-way call returns before it has arrived.
+        await World.UntilAsync(() => RunsOf(vault) > runs);
         return RuleOf(vault).Seen!;
     }
 

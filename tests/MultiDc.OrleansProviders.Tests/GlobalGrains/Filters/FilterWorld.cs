@@ -47,6 +47,9 @@ public sealed class FilterWorld : IAsyncLifetime
         services.AddSingleton(Gatekeeper).PostConfigure<GrainTypeOptions>(static options => options.Classes.UnionWith(Classes));
         services.Remove(services.Single(static one => one.ServiceType == typeof(IIncomingGrainCallFilter)
             && one.ImplementationInstance?.GetType().DeclaringType == typeof(World)));
+
+        // Every cluster fires every reminder, so that a test need not hope for a tick from a certain one.
+        silo.UseMultiDcReminderService(static options => options.ClaimTicks = false);
         silo.UseMultiDcGlobalGrains(options =>
         {
             options.Reaches = cluster => name != "mars" || cluster != "us";

@@ -39,6 +39,19 @@ public interface IVaultGrain : IGrainWithStringKey
     [Signed]
     Task<string> SignAsync();
 
+    [OneWay]
+    Task PokeAsync();
+
+    [ReadOnly]
+    IAsyncEnumerable<string> ListAsync();
+
+    [Transaction(TransactionOption.CreateOrJoin)]
+    Task<string> TransactAsync();
+
+    Task RemindAsync();
+
+    Task StopRemindingAsync();
+
     /// <summary>Notes "waits", and returns when the gate has opened.</summary>
     Task WaitAsync();
 
@@ -68,6 +81,11 @@ public sealed class VaultRule
     public int Now { get; set; }
 
     public SeenCall? Seen { get; set; }
+
+    public ConcurrentQueue<SeenCall> Refused { get; } = new();
+
+    /// <summary>The sources of reminder ticks.</summary>
+    public ConcurrentQueue<GrainId?> Ticks { get; } = new();
 }
 
 public sealed record SeenCall(GrainId? Source, Type Request, string Options, GrainInterfaceType Interface, string ContextKeys);
@@ -81,7 +99,14 @@ public sealed class Gatekeeper : IIncomingGrainCallFilter
 
     public Task Invoke(IIncomingGrainCallContext context)
     {
-        if (context.Request.GetMethod()?.DeclaringType != typeof(IVaultGrain))
+        if (context.MethodName == nameof(IRemindable.ReceiveReminder))
+        {
+            RuleOf(context.TargetId).Ticks.Enqueue(context.SourceId);
+        }
+
+        // Orleans starts an enumeration through an extension of the grain.
+        if (context.Request.GetMethod()?.DeclaringType != typeof(IVaultGrain)
+            && context.MethodName != nameof(IAsyncEnumerableGrainExtension.StartEnumeration))
         {
             return context.Invoke();
         }
@@ -91,13 +116,19 @@ public sealed class Gatekeeper : IIncomingGrainCallFilter
         rule.Seen = new(context.SourceId, context.Request.GetType(), $"{((IRequest)context.Request).Options}", context.InterfaceType, keys);
         var isRefused = context.SourceId == rule.BannedCaller || (rule.RefusesAdmins && context.Request is IAdminRequest)
             || (RequestContext.Get("expires") is int expires && expires <= rule.Now);
-        return isRefused ? throw new UnauthorizedAccessException("The gatekeeper refuses.") : context.Invoke();
+        if (isRefused)
+        {
+            rule.Refused.Enqueue(rule.Seen);
+            throw new UnauthorizedAccessException("The gatekeeper refuses.");
+        }
+
+        return context.Invoke();
     }
 }
 
 /// <summary>Notes "runs" for each read.</summary>
 [PreferLocalPlacement, MayInterleave(nameof(IsAdmin))]
-public abstract class Vault(Notes notes) : Grain, IVaultGrain
+public abstract class Vault(Notes notes) : Grain, IVaultGrain, IRemindable
 {
     private string Name => $"{this.GetGrainId()}";
 
@@ -112,6 +143,21 @@ public abstract class Vault(Notes notes) : Grain, IVaultGrain
     public Task<string> AuditAsync() => ReadAsync();
 
     public Task<string> SignAsync() => Task.FromResult($"{RequestContext.Get("signature")}");
+
+    public Task PokeAsync() => ReadAsync();
+
+    public async IAsyncEnumerable<string> ListAsync()
+    {
+        yield return await ReadAsync();
+    }
+
+    public Task<string> TransactAsync() => ReadAsync();
+
+    public Task RemindAsync() => this.RegisterOrUpdateReminder("tick", TimeSpan.Zero, TimeSpan.FromMilliseconds(300));
+
+    public async Task StopRemindingAsync() => await this.UnregisterReminder((await this.GetReminder("tick"))!);
+
+    public Task ReceiveReminder(string reminderName, TickStatus status) => Task.CompletedTask;
 
     public Task WaitAsync()
     {
@@ -152,6 +198,9 @@ public sealed class CourierGrain : Grain, ICourierGrain
     {
         nameof(IVaultGrain.AuditAsync) => vault.AuditAsync(),
         nameof(IVaultGrain.SignAsync) => vault.SignAsync(),
+        nameof(IVaultGrain.PokeAsync) => PokeAsync(vault),
+        nameof(IVaultGrain.ListAsync) => vault.ListAsync().SingleAsync().AsTask(),
+        nameof(IVaultGrain.TransactAsync) => vault.TransactAsync(),
         _ => vault.ReadAsync(),
     };
 
@@ -166,4 +215,10 @@ public sealed class CourierGrain : Grain, ICourierGrain
     public Task<string> CallAsync(IVaultGrain vault, string method) => Call(vault, method);
 
     public Task<string> ReadWhenActivatedAsync() => Task.FromResult(readWhenActivated);
+
+    private static async Task<string> PokeAsync(IVaultGrain vault)
+    {
+        await vault.PokeAsync();
+        return "secret";
+    }
 }
