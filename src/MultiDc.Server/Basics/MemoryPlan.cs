@@ -34,7 +34,7 @@ internal sealed record MemoryPlan(MemorySettings Settings, long LimitBytes, long
 
     public long WatchBytes => Settings.WatchBytes ?? Math.Clamp(HeapBytes / 12, MiB, 64 * MiB);
 
-    /// <summary>For the large messages that the gateway is receiving.</summary>
+    /// <summary>For the large messages that the gateway is receiving from clients. Those from silos get half as much again.</summary>
     public long ReceiveBytes => Math.Clamp(HeapBytes / 8, 16 * MiB, 512 * MiB);
 
     /// <summary>For each other datacenter.</summary>

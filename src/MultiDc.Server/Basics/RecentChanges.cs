@@ -8,6 +8,9 @@ namespace MultiDc.Server.Basics;
 [GenerateSerializer, Immutable, Alias("MultiDc.RecentChanges")]
 internal sealed record RecentChanges([property: Id(0)] Revision After, [property: Id(1)] List<WatchedRevision> Revisions)
 {
+    /// <summary>How much of them travels with a snapshot.</summary>
+    public const int BytesWithSnapshot = 256 * 1024;
+
     /// <summary>False if parts of transactions may be untold.</summary>
     [Id(2)]
     public bool TellsTransactions { get; init; }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.IO.Pipelines;
 using System.Net;
 using System.Threading.Channels;
 using Microsoft.AspNetCore.Connections;
@@ -8,6 +9,8 @@ using MultiDc.Client.Locks;
 using MultiDc.Routing.Links;
 using MultiDc.Routing.Tls;
 using MultiDc.Server.Access;
+using MultiDc.Server.Access.Gateway;
+using MultiDc.Server.OrleansInternals;
 using MultiDc.Server.Serving;
 using Orleans.Connections.Security;
 
@@ -18,7 +21,8 @@ namespace MultiDc.Server.Hosting;
 /// another silo of this cluster comes to the port for silos, because it knows no other.
 /// </summary>
 internal sealed partial class RenewalConnections(
-    DirectRenewals renewals, AccessGate gate, IOptions<MultiDcOptions> options, TimeProvider time, ILogger<RenewalConnections> logger)
+    DirectRenewals renewals, AccessGate gate, ReceiveMemory memories, IOptions<MultiDcOptions> options, TimeProvider time,
+    ILogger<RenewalConnections> logger)
 {
     public static void AddServices(IServiceCollection services)
     {
@@ -42,27 +46,51 @@ internal sealed partial class RenewalConnections(
         .Where(silo => !silo.Equals(silos.SiloAddress)).OrderBy(static silo => silo.GetConsistentHashCode())
         .Select(static silo => silo.Endpoint));
 
+    // Nobody has logged in yet, so the declared length allocates nothing.
+    private static async Task<RenewalRequest> ReadAsync(PipeReader input, IMessageMemory memory, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            var read = await input.ReadAsync(cancellationToken);
+            var arrived = read.Buffer;
+            var bodyBytes = arrived.Length < RenewalWire.HeadBytes
+                ? 0 : RenewalWire.BodyBytesOf(arrived.Slice(0, RenewalWire.HeadBytes).ToArray());
+            await memory.GrowAsync(arrived, cancellationToken);
+            if (arrived.Length >= RenewalWire.HeadBytes + bodyBytes)
+            {
+                var body = arrived.Slice(RenewalWire.HeadBytes, bodyBytes);
+                var request = RenewalWire.DecodeRequest(body.ToArray());
+                input.AdvanceTo(body.End);
+                return request;
+            }
+
+            input.AdvanceTo(arrived.Start, arrived.End);
+            if (read.IsCompleted || read.IsCanceled)
+            {
+                throw new EndOfStreamException();
+            }
+        }
+    }
+
     private async Task ServeAsync(ConnectionContext connection)
     {
         using var patience = new CancellationTokenSource(FirstBytes.Patience, time);
+        var memory = memories.For(connection);
         try
         {
-            await using var input = connection.Transport.Input.AsStream(leaveOpen: true);
-            var head = new byte[RenewalWire.HeadBytes];
-            await input.ReadExactlyAsync(head, patience.Token);
-            var body = new byte[RenewalWire.BodyBytesOf(head)];
-            await input.ReadExactlyAsync(body, patience.Token);
+            var request = await ReadAsync(connection.Transport.Input, memory, patience.Token);
 
             // It gets at most two answers for each lock.
             var answers = Channel.CreateUnbounded<RenewalAnswer>();
-            _ = AnswerAsync(connection, RenewalWire.DecodeRequest(body), answers.Writer, patience.Token);
+            _ = AnswerAsync(connection, request, answers.Writer, patience.Token);
             await foreach (var answer in answers.Reader.ReadAllAsync(patience.Token))
             {
                 await connection.Transport.Output.WriteAsync(RenewalWire.Encode(answer), patience.Token);
             }
 
             // The caller hangs up first. Orleans would close the connection before all is sent.
-            await input.CopyToAsync(Stream.Null, patience.Token);
+            memory.Release();
+            await connection.Transport.Input.CopyToAsync(Stream.Null, patience.Token);
         }
         catch (Exception exception) when (exception is IOException or InvalidDataException or OperationCanceledException)
         {
@@ -70,6 +98,7 @@ internal sealed partial class RenewalConnections(
         }
         finally
         {
+            memory.Release();
             await patience.CancelAsync();
         }
     }

@@ -62,7 +62,7 @@ internal static class SiloConnections
                 static connections => connections.ConfigureGatewayInboundConnection(GatewayGuard.AddTo));
         }
 
-        services.AddSingleton<GatewayLimits>();
+        services.AddSingleton<ReceiveMemory>().AddSingleton<GatewayLimits>();
         services.PostConfigure<SiloConnectionOptions>(
             static connections => connections.ConfigureGatewayInboundConnection(GatewayLimits.AddTo));
     }

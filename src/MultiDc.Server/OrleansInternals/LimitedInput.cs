@@ -5,17 +5,27 @@ using PipeRead = System.IO.Pipelines.ReadResult;
 
 namespace MultiDc.Server.OrleansInternals;
 
-/// <summary>Decides which messages are refused. Each method gets the first bytes of the message's head.</summary>
+/// <summary>Decides which messages are refused. <c>head</c> is the first bytes of the message's head.</summary>
 internal interface IMessageRules
 {
     /// <summary>Why the message is refused before it has arrived. Null if it is not.</summary>
     string? FindSizeProblem(ReadOnlySpan<byte> head, int headBytes, int bodyBytes);
 
     /// <summary>Why the message is refused after it has arrived. Null if it is not.</summary>
-    string? FindBodyProblem(ReadOnlySpan<byte> head, ReadOnlySequence<byte> body);
+    string? FindContentProblem(ReadOnlySpan<byte> head, ReadOnlySequence<byte> wholeHead, ReadOnlySequence<byte> body);
 
     /// <summary>The message that Orleans gets instead. Throws if the connection must end.</summary>
     byte[] CreateRefusal(ReadOnlySpan<byte> head, string problem);
+}
+
+/// <summary>Accounts for the message that a connection is receiving.</summary>
+internal interface IMessageMemory
+{
+    /// <summary>Counts what has arrived of the message, and waits until more of it may be received.</summary>
+    Task GrowAsync(ReadOnlySequence<byte> arrived, CancellationToken cancellationToken);
+
+    /// <summary>Ends the message, if there is one.</summary>
+    void Release();
 }
 
 /// <summary>
@@ -24,22 +34,21 @@ internal interface IMessageRules
 /// </summary>
 /// <param name="inner">What the client sends.</param>
 /// <param name="rules">The rules.</param>
-/// <param name="reserve">Waits for memory for a message of this size. Its result is disposed of when the message is whole.</param>
-internal sealed class LimitedInput(PipeReader inner, IMessageRules rules, Func<long, CancellationToken, ValueTask<IDisposable?>> reserve)
-    : PipeReader, IDisposable
+/// <param name="memory">The connection's memory.</param>
+internal sealed class LimitedInput(PipeReader inner, IMessageRules rules, IMessageMemory memory) : PipeReader, IDisposable
 {
+    public const int LengthsBytes = 2 * sizeof(int);
+
     private const int MaxGreetingBytes = 1024;
-    private const int LengthsBytes = 2 * sizeof(int);
 
     // Most messages are smaller, and are too short to be nested dangerously.
-    private const int UncheckedBytes = 2048;
+    private const int UncheckedBytes = MessageScan.MaxTypeNameBytes;
 
     private ReadOnlySequence<byte> shown;
     private bool isGreeted;
     private bool showsRefusal;
     private long acceptedBytes;
     private long bytesToDrop;
-    private IDisposable? reservation;
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public override async ValueTask<PipeRead> ReadAsync(CancellationToken cancellationToken = default)
@@ -57,7 +66,7 @@ internal sealed class LimitedInput(PipeReader inner, IMessageRules rules, Func<l
 
             if (next.Refusal is { } refusal)
             {
-                EndReservation();
+                memory.Release();
                 bytesToDrop = next.Bytes;
                 inner.AdvanceTo(Drop(buffer).Start);
                 showsRefusal = true;
@@ -65,7 +74,7 @@ internal sealed class LimitedInput(PipeReader inner, IMessageRules rules, Func<l
             }
 
             // While this waits, the connection stops receiving.
-            reservation ??= await reserve(next.Bytes, cancellationToken).ConfigureAwait(false);
+            await memory.GrowAsync(buffer, cancellationToken).ConfigureAwait(false);
             inner.AdvanceTo(buffer.Start, buffer.End);
         }
     }
@@ -90,7 +99,7 @@ internal sealed class LimitedInput(PipeReader inner, IMessageRules rules, Func<l
 
     public override void Complete(Exception? exception = null) => inner.Complete(exception);
 
-    public void Dispose() => EndReservation();
+    public void Dispose() => memory.Release();
 
     private static bool TryReadLength(ref SequenceReader<byte> reader, int max, out int length)
     {
@@ -114,12 +123,6 @@ internal sealed class LimitedInput(PipeReader inner, IMessageRules rules, Func<l
         return buffer.Slice(count);
     }
 
-    private void EndReservation()
-    {
-        reservation?.Dispose();
-        reservation = null;
-    }
-
     // Returns the first message that is not accepted.
     private Message AcceptWholeMessages(ReadOnlySequence<byte> buffer)
     {
@@ -132,7 +135,7 @@ internal sealed class LimitedInput(PipeReader inner, IMessageRules rules, Func<l
                 return next;
             }
 
-            EndReservation();
+            memory.Release();
             isGreeted = true;
             acceptedBytes += next.Bytes;
             rest = rest.Slice(next.Bytes);
@@ -167,9 +170,9 @@ internal sealed class LimitedInput(PipeReader inner, IMessageRules rules, Func<l
 
         rest.Slice(LengthsBytes, head.Length).CopyTo(head);
         var problem = rules.FindSizeProblem(head, headBytes, bodyBytes);
-        if (problem is null && bodyBytes > 0 && rest.Length >= bytes)
+        if (problem is null && rest.Length >= bytes)
         {
-            problem = rules.FindBodyProblem(head, rest.Slice(bytes - bodyBytes, bodyBytes));
+            problem = rules.FindContentProblem(head, rest.Slice(LengthsBytes, headBytes), rest.Slice(bytes - bodyBytes, bodyBytes));
         }
 
         return new(bytes, problem is null ? null : rules.CreateRefusal(head, problem));

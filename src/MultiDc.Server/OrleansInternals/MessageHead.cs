@@ -7,7 +7,8 @@ namespace MultiDc.Server.OrleansInternals;
 /// <summary>
 /// Reads the beginning of a message of Orleans, which says who sends it and to whom. Pure. Orleans 10.4 writes:
 /// <code>
-/// flags (4, little-endian), number (8), id of the sender, id of the receiver, and more that does not matter here
+/// flags (4, little-endian), number (8), id of the sender, id of the receiver, length and address of each one's silo,
+///   and depending on the flags: time to live (4), interface (like a type), and more that <see cref="MessageScan"/> describes
 /// id: type, key. Each of them: length (1 to 5), and if that is not 0: hash (4), bytes
 /// </code>
 /// </summary>
@@ -18,6 +19,12 @@ internal static class MessageHead
     /// application's grain may be longer.
     /// </summary>
     public const int MaxBytes = 512;
+
+    public const uint HasContext = 1 << 4;
+    public const uint HasVersion = 1 << 5;
+    public const uint HasInterface = 1 << 6;
+    public const uint HasCacheUpdates = 1 << 7;
+    public const uint HasTimeToLive = 1 << 8;
 
     private const int SenderAt = 12;
     private const int HashBytes = 4;
@@ -52,24 +59,19 @@ internal static class MessageHead
             : null;
     }
 
-    /// <summary>True if the receiver has one of these grain types.</summary>
-    public static bool IsFor(ReadOnlySpan<byte> head, IReadOnlyList<byte[]> types)
+    /// <summary>True if the message calls one of these grain interfaces.</summary>
+    public static bool IsCallOf(ReadOnlySpan<byte> head, IReadOnlyList<byte[]> interfaces)
     {
         var rest = head.Length > SenderAt ? head[SenderAt..] : default;
-        if (!TryTake(ref rest, out _) || !TryTake(ref rest, out _) || !TryTake(ref rest, out var receiver))
+        if (!TryTake(ref rest, out _) || !TryTake(ref rest, out _) || !TryTake(ref rest, out _) || !TryTake(ref rest, out _)
+            || !TryTake(ref rest, out _, hashBytes: 0) || !TryTake(ref rest, out _, hashBytes: 0) || rest.Length < sizeof(int))
         {
             return false;
         }
 
-        for (var i = 0; i < types.Count; i++)
-        {
-            if (receiver.SequenceEqual(types[i]))
-            {
-                return true;
-            }
-        }
-
-        return false;
+        var flags = BinaryPrimitives.ReadUInt32LittleEndian(head);
+        rest = (flags & HasTimeToLive) != 0 ? rest[sizeof(int)..] : rest;
+        return (flags & HasInterface) != 0 && TryTake(ref rest, out var called) && IsOwn(called, interfaces);
     }
 
     /// <summary>A whole message with the number and the sender of a request, and another body. Null if nobody awaits an answer.</summary>
@@ -101,12 +103,22 @@ internal static class MessageHead
     }
 
     /// <summary>False if the receiver is one of MultiDc's grains or a silo's service. Otherwise it belongs to the application.</summary>
-    public static bool IsForApplication(ReadOnlySpan<byte> head, IReadOnlyList<byte[]> own)
+    public static bool IsForApplication(ReadOnlySpan<byte> head, IReadOnlyList<byte[]> own) =>
+        !TryFindReceiver(head, out var type) || !IsForEveryUser(type, own);
+
+    /// <summary>The same, but also false if the receiver is not in these bytes, because a long sender can hide any receiver.</summary>
+    public static bool IsCertainlyForApplication(ReadOnlySpan<byte> head, IReadOnlyList<byte[]> own) =>
+        TryFindReceiver(head, out var type) && !IsForEveryUser(type, own);
+
+    private static bool TryFindReceiver(ReadOnlySpan<byte> head, out ReadOnlySpan<byte> type)
     {
+        type = default;
         var rest = head.Length > SenderAt ? head[SenderAt..] : default;
-        var hasSender = TryTake(ref rest, out _) && TryTake(ref rest, out _);
-        return !hasSender || !TryTake(ref rest, out var type) || !(IsOwn(type, own) || type.StartsWith("sys.svc."u8));
+        return TryTake(ref rest, out _) && TryTake(ref rest, out _) && TryTake(ref rest, out type);
     }
+
+    private static bool IsForEveryUser(ReadOnlySpan<byte> type, IReadOnlyList<byte[]> own) =>
+        IsOwn(type, own) || type.StartsWith("sys.svc."u8);
 
     private static bool IsClient(ReadOnlySpan<byte> type, ReadOnlySpan<byte> key) =>
         type.StartsWith("sys.client"u8) && !key.StartsWith("hosted-"u8);
@@ -127,7 +139,7 @@ internal static class MessageHead
         return false;
     }
 
-    private static bool TryTake(ref ReadOnlySpan<byte> rest, out ReadOnlySpan<byte> part)
+    private static bool TryTake(scoped ref ReadOnlySpan<byte> rest, out ReadOnlySpan<byte> part, int hashBytes = HashBytes)
     {
         part = default;
         if (rest.IsEmpty)
@@ -155,13 +167,13 @@ internal static class MessageHead
             return true;
         }
 
-        if (rest.Length < HashBytes + length)
+        if (rest.Length < hashBytes + length)
         {
             return false;
         }
 
-        part = rest.Slice(HashBytes, length);
-        rest = rest[(HashBytes + length)..];
+        part = rest.Slice(hashBytes, length);
+        rest = rest[(hashBytes + length)..];
         return true;
     }
 }

@@ -53,7 +53,7 @@ internal sealed class ReplicaPumpFactory(
     {
         CompactSilentAfterBytes = 256 * 1024,
         SkipsNeedlessFlushes = true,
-        SnapshotHistoryBytes = 256 * 1024,
+        SnapshotHistoryBytes = RecentChanges.BytesWithSnapshot,
         MaxRowsPerApply = 1024,
         ReadsRowsTogether = storage is { CanGoOnWhileWriting: true, CanBeReadAnywhere: false },
         UnsafeReadsWithoutReadIndex = options.UnsafeReadsWithoutReadIndex,

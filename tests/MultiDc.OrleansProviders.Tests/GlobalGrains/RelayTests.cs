@@ -211,6 +211,7 @@ public sealed class RelayTests(World world) : WorldTests(world)
         try
         {
             var waiting = Tally("asia").AddAsync();
+            var large = Tally("asia").EchoAsync(new byte[1_000_000]);
 
             // On a busy machine, the time can end while a refusal is on its way.
             var failure = await Record.ExceptionAsync(Tally("asia", $"{Key}-idle").AddInHasteAsync);
@@ -218,6 +219,7 @@ public sealed class RelayTests(World world) : WorldTests(world)
             World.Notes.GateOf(Key).SetResult();
             await first;
             Assert.Equal(1, await waiting);
+            Assert.Equal(1_000_000, (await large).Length);
         }
         finally
         {

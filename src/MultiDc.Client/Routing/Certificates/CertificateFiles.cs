@@ -43,7 +43,7 @@ internal sealed partial class CertificateFiles : IDisposable
         (this.paths, this.demand, this.time, this.logger) = (paths, demand, time, logger);
         used = CertificateTexts.Read(paths);
         current = CertificateSet.Create(paths, used, demand, time.GetUtcNow());
-        InUse = new(() => Current.Authorities, time);
+        InUse = new(() => Current, time, Random.Shared.NextDouble);
         WarnOfEnd();
         WarnOfReaders();
         timer = time.CreateTimer(static files => ((CertificateFiles)files!).Look(), this, Period, Period);

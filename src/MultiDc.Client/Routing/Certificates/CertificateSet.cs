@@ -51,6 +51,9 @@ internal sealed class CertificateSet
     /// <summary>When the first of the CAs ends that vouch for it. Other CAs that are trusted do not matter.</summary>
     public DateTimeOffset AuthorityEnd { get; }
 
+    /// <summary>When others end the connections that were opened with this certificate.</summary>
+    public DateTimeOffset End => OwnEnd < AuthorityEnd ? OwnEnd : AuthorityEnd;
+
     /// <summary>Reads the files, and checks that they fit together and can be used now.</summary>
     /// <exception cref="CertificateFileException">They cannot be used. The message is for operators.</exception>
     public static CertificateSet Read(CertificatePaths paths, CertificateDemand demand, DateTimeOffset now) =>

@@ -159,7 +159,9 @@ internal sealed class ConnectionSecurity : IDisposable
                 throw new TlsException($"its certificate {problem.Text}", isMistake: true);
             }
 
-            using var use = files!.InUse.Add(handshake.Origin!, withdrawn => connection.Abort(new($"its certificate {withdrawn.Text}")));
+            using var use = files!.InUse.Add(
+                handshake.Origin!, withdrawn => connection.Abort(new($"its certificate {withdrawn.Text}")),
+                CertificatesInUse.Renewal.Of(certificates, connection));
             await NoticeReader.RunAsync(encrypted, next).ConfigureAwait(false);
         })).ConfigureAwait(false);
         if (!handshake.IsDone)

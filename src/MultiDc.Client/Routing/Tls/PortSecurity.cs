@@ -49,7 +49,8 @@ internal sealed class PortSecurity(
 
     private async Task EncryptAsync(IPAddress address, ConnectionContext connection, IDisposable place, ConnectionDelegate next)
     {
-        var handshake = new Handshake(files.Current, CertificateUsage.Client, demand, time.GetUtcNow());
+        var certificates = files.Current;
+        var handshake = new Handshake(certificates, CertificateUsage.Client, demand, time.GetUtcNow());
         await handshake.RunAsync(connection, async encrypted =>
         {
             if (handshake.Problem is { } problem)
@@ -72,7 +73,7 @@ internal sealed class PortSecurity(
                 report.Refused(
                     new(port, address, withdrawn.Fault, handshake.Subject), $"its certificate{handshake.Subject} {withdrawn.Text}");
                 connection.Abort(new($"its certificate {withdrawn.Text}"));
-            });
+            }, CertificatesInUse.Renewal.Of(certificates, connection));
             try
             {
                 await NoticeReader.RunAsync(encrypted, next).ConfigureAwait(false);

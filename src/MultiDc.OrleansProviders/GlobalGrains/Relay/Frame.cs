@@ -50,11 +50,16 @@ internal readonly record struct Frame(FrameKind Kind, long Number, int TimeoutMi
 
     /// <summary>Returns a frame whose body has yet to be read.</summary>
     /// <exception cref="InvalidDataException">It is no header.</exception>
-    public static Frame ReadHeader(ReadOnlySpan<byte> header)
+    public static Frame ReadHeader(ReadOnlySpan<byte> header) => ReadHeader(header, out var length) with { Body = new byte[length] };
+
+    /// <summary>The same, but it allocates no body.</summary>
+    /// <exception cref="InvalidDataException">It is no header.</exception>
+    public static Frame ReadHeader(ReadOnlySpan<byte> header, out int length)
     {
-        var (timeout, length) = (BinaryPrimitives.ReadInt32LittleEndian(header[9..]), BinaryPrimitives.ReadInt32LittleEndian(header[13..]));
+        var timeout = BinaryPrimitives.ReadInt32LittleEndian(header[9..]);
+        length = BinaryPrimitives.ReadInt32LittleEndian(header[13..]);
         return header[0] <= (byte)FrameKind.Lost && timeout >= 0 && length is >= 0 and <= MaxBodyBytes
-            ? new((FrameKind)header[0], BinaryPrimitives.ReadInt64LittleEndian(header[1..]), timeout, new byte[length])
+            ? new((FrameKind)header[0], BinaryPrimitives.ReadInt64LittleEndian(header[1..]), timeout, [])
             : throw new InvalidDataException("the other silo has sent a malformed frame");
     }
 

@@ -3,31 +3,27 @@ using System.IO.Pipelines;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
-using MultiDc.Server.Hosting;
 using MultiDc.Server.OrleansInternals;
 using Orleans.Configuration;
 using Orleans.Metadata;
 using Orleans.Serialization;
+using Orleans.Serialization.Session;
 
 namespace MultiDc.Server.Access.Gateway;
 
 /// <summary>
-/// Decides which messages a gateway refuses for their size. Those for MultiDc's grains have MultiDc's limits, and those for an
-/// application's grains keep Orleans' limits.
+/// Decides which messages a gateway refuses for their size. Only those for an application's grains keep Orleans' limits. All others have
+/// MultiDc's, because every user may call MultiDc's grains and Orleans' services.
 /// </summary>
 internal sealed class GatewayLimits(
-    GrainTypeResolver types, Serializer serializer, IOptions<SiloMessagingOptions> orleans, IOptions<MultiDcOptions> options,
-    TimeProvider time, DedicatedSilo? dedicated = null) : IMessageRules
+    GrainTypeResolver types, Serializer serializer, SerializerSessionPool sessions, IOptions<SiloMessagingOptions> orleans,
+    ReceiveMemory memory, DedicatedSilo? dedicated = null) : IMessageRules
 {
     /// <summary>The largest request fits with its encoding, and so does any message between silos.</summary>
     public const int MaxBodyBytes = 2 * RequestLimits.MaxRequestBytes;
 
     /// <summary>The head has the grain's key and Orleans' request context.</summary>
     public const int MaxHeadBytes = 32 * 1024;
-
-    public const int MaxDepth = 64;
-
-    private readonly ReceiveBudget budget = new(options.Value.Memory.ReceiveBytes, time);
 
     private readonly byte[][] own =
     [
@@ -52,19 +48,19 @@ internal sealed class GatewayLimits(
         return bodyBytes > maxBodyBytes ? $"the message has {bodyBytes} bytes; this gateway accepts at most {maxBodyBytes}" : null;
     }
 
-    public string? FindBodyProblem(ReadOnlySpan<byte> head, ReadOnlySequence<byte> body) =>
-        IsOwn(head) && MessageDepth.Exceeds(body, MaxDepth) ? $"the message's objects are nested more than {MaxDepth} levels deep" : null;
+    public string? FindContentProblem(ReadOnlySpan<byte> head, ReadOnlySequence<byte> wholeHead, ReadOnlySequence<byte> body) =>
+        IsOwn(head) ? MessageScan.FindProblem(wholeHead, body, MaxBodyBytes, sessions) : null;
 
     public byte[] CreateRefusal(ReadOnlySpan<byte> head, string problem) =>
         MessageHead.ReplaceRequest(head, serializer.SerializeToArray<object>(new RefusedBody(problem)))
         ?? throw new ConnectionAbortedException($"A client's connection was ended: {problem}");
 
-    private bool IsOwn(ReadOnlySpan<byte> head) => dedicated is not null || MessageHead.IsFor(head, own);
+    private bool IsOwn(ReadOnlySpan<byte> head) => dedicated is not null || !MessageHead.IsCertainlyForApplication(head, own);
 
     private async Task RunAsync(ConnectionContext connection, ConnectionDelegate next)
     {
         var open = connection.Transport;
-        using var input = new LimitedInput(open.Input, this, ReserveAsync);
+        using var input = new LimitedInput(open.Input, this, memory.For(connection));
         connection.Transport = new Ends(input, open.Output);
         try
         {
@@ -74,11 +70,6 @@ internal sealed class GatewayLimits(
         {
             connection.Transport = open;
         }
-
-        async ValueTask<IDisposable?> ReserveAsync(long bytes, CancellationToken cancellationToken) =>
-            bytes <= ReceiveBudget.FreeBytes ? null : await budget.TakeAsync(bytes, Abort, cancellationToken);
-
-        void Abort() => connection.Abort(new("A client's connection was ended: it sent a large message too slowly while others waited"));
     }
 
     private sealed record Ends(PipeReader Input, PipeWriter Output) : IDuplexPipe;

@@ -1,72 +1,84 @@
+using Microsoft.AspNetCore.Connections;
+
 namespace MultiDc.Server.Access.Gateway;
 
-/// <summary>Bounds the memory of the large messages that a gateway is receiving. One message may be larger than the whole budget.</summary>
+/// <summary>
+/// Bounds the bytes that have arrived of unfinished messages. The oldest message is not counted and never waits. So one message can always
+/// finish, however large it is, and it holds up no other. The others continue in the order in which they began.
+/// </summary>
 internal sealed class ReceiveBudget(long maxBytes, TimeProvider time)
 {
-    /// <summary>Smaller messages need no share, so that pings and heartbeats never wait.</summary>
-    public const int FreeBytes = 64 * 1024;
+    /// <summary>A share grows in steps of at least this size. A smaller message needs none.</summary>
+    public const int StepBytes = 64 * 1024;
 
-    /// <summary>A message that takes longer to arrive loses its connection, but only if another one needs its share.</summary>
+    /// <summary>A message that may grow, but takes longer for a step, loses its connection if another one is waiting.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
-    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan CheckPeriod = TimeSpan.FromSeconds(1);
 
     private readonly Lock gate = new();
     private readonly List<Share> oldestFirst = [];
     private long takenBytes;
 
-    /// <summary>Waits until there is room for a message.</summary>
-    /// <param name="bytes">Its size.</param>
+    public long TakenBytes => Volatile.Read(ref takenBytes);
+
+    /// <summary>An empty share for one message.</summary>
     /// <param name="abort">Ends its connection.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <returns>The share, which is returned by disposing of it.</returns>
-    public async ValueTask<IDisposable> TakeAsync(long bytes, Action abort, CancellationToken cancellationToken)
-    {
-        while (true)
-        {
-            if (TryTake(bytes, abort) is { } share)
-            {
-                return share;
-            }
-
-            if (RemoveOverdue() is { } overdue)
-            {
-                overdue.Abort();
-            }
-            else
-            {
-                await Task.Delay(RetryPause, time, cancellationToken);
-            }
-        }
-    }
-
-    private Share? TryTake(long bytes, Action abort)
+    public Share Begin(Action abort)
     {
         lock (gate)
         {
-            if (takenBytes >= maxBytes)
-            {
-                return null;
-            }
-
-            takenBytes += bytes;
-            oldestFirst.Add(new(this, bytes, time.GetTimestamp(), abort));
+            oldestFirst.Add(new(this, abort) { ProgressAt = time.GetTimestamp() });
             return oldestFirst[^1];
         }
     }
 
-    private Share? RemoveOverdue()
+    private async Task GrowAsync(Share share, long bytes, CancellationToken cancellationToken)
     {
+        var turn = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (gate)
         {
-            if (oldestFirst is not [var oldest, ..] || time.GetElapsedTime(oldest.TakenAt) < Patience)
+            if (!oldestFirst.Contains(share))
             {
-                return null;
+                throw new ConnectionAbortedException("The message has lost its share of the memory");
             }
 
-            Return(oldest);
-            return oldest;
+            (share.WantedBytes, share.Turn) = (bytes, turn);
+            Grant();
         }
+
+        while (!turn.Task.IsCompleted)
+        {
+            var waiting = turn.Task.WaitAsync(CheckPeriod, time, cancellationToken);
+            AbortStalled();
+            await waiting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            cancellationToken.ThrowIfCancellationRequested();
+        }
+    }
+
+    private void Grant()
+    {
+        foreach (var share in oldestFirst)
+        {
+            if (share.Turn is { } turn && (share == oldestFirst[0] || takenBytes - oldestFirst[0].Bytes < maxBytes))
+            {
+                takenBytes += share.WantedBytes - share.Bytes;
+                (share.Bytes, share.Turn, share.ProgressAt) = (share.WantedBytes, null, time.GetTimestamp());
+                turn.SetResult();
+            }
+        }
+    }
+
+    private void AbortStalled()
+    {
+        List<Share> stalled;
+        lock (gate)
+        {
+            stalled = oldestFirst.FindAll(share => share.Turn is null && time.GetElapsedTime(share.ProgressAt) >= Patience);
+            stalled.ForEach(Return);
+        }
+
+        stalled.ForEach(static share => share.Abort());
     }
 
     private void Return(Share share)
@@ -74,16 +86,28 @@ internal sealed class ReceiveBudget(long maxBytes, TimeProvider time)
         lock (gate)
         {
             takenBytes -= oldestFirst.Remove(share) ? share.Bytes : 0;
+            Grant();
         }
     }
 
-    private sealed class Share(ReceiveBudget budget, long bytes, long takenAt, Action abort) : IDisposable
+    /// <summary>The memory of one message. Disposing of it returns the memory.</summary>
+    internal sealed class Share(ReceiveBudget budget, Action abort) : IDisposable
     {
-        public long Bytes => bytes;
-
-        public long TakenAt => takenAt;
-
         public Action Abort => abort;
+
+        public long Bytes { get; set; }
+
+        public long WantedBytes { get; set; }
+
+        public long ProgressAt { get; set; }
+
+        /// <summary>Not null while it waits.</summary>
+        public TaskCompletionSource? Turn { get; set; }
+
+        /// <summary>Counts the bytes that have arrived, and waits until more may be received.</summary>
+        /// <exception cref="ConnectionAbortedException">Its connection was aborted.</exception>
+        public Task GrowAsync(long arrivedBytes, CancellationToken cancellationToken) =>
+            arrivedBytes < Bytes + StepBytes ? Task.CompletedTask : budget.GrowAsync(this, arrivedBytes, cancellationToken);
 
         public void Dispose() => budget.Return(this);
     }

@@ -137,7 +137,10 @@ internal sealed partial class DatacenterOutbox : IDisposable
     {
         mustConfirm = false;
         var frames = ImmutableArray.CreateBuilder<ReplicaFrame>();
-        for (var bytes = 0; bytes < options.MaxParcelBytes && waiting.Reader.TryRead(out var next);)
+
+        // Frames can arrive meanwhile, and a gateway limits the fields of a message.
+        var bytes = 0;
+        while (bytes < options.MaxParcelBytes && frames.Count < options.MaxWaitingFrames && waiting.Reader.TryRead(out var next))
         {
             if (next.Frame is not { } frame)
             {

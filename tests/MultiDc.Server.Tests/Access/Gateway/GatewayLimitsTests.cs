@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Grains;
 using MultiDc.Server.Access.Gateway;
+using MultiDc.Server.OrleansInternals;
 using MultiDc.Testing.Cluster;
 
 namespace MultiDc.Server.Tests.Access.Gateway;
@@ -18,7 +19,7 @@ public sealed class GatewayLimitsTests(AccessCluster shared)
         var grains = client.Services.GetRequiredService<IClusterClient>();
         var replica = grains.GetGrain<IReplicaGrain>(shared.Cluster.DefaultReplicas.First().ToString());
         WriteOperation nested = new DeleteOperation(new byte[4096]);
-        for (var i = 0; i < GatewayLimits.MaxDepth; i++)
+        for (var i = 0; i < MessageScan.MaxDepth; i++)
         {
             nested = new BatchOperation(default, [], [nested], []);
         }
@@ -44,7 +45,7 @@ public sealed class GatewayLimitsTests(AccessCluster shared)
         var batch = BatchOperation.Of(null, Enumerable.Range(0, BatchOperation.MaxOperations).Select(i => new PutOperation(
             System.Text.Encoding.UTF8.GetBytes($"{{largest}}{i}".PadRight(KeyLimits.MaxKeyBytes)), new byte[value])));
 
-        Assert.IsType<Applied>(await shared.ClientOf(shared.Cluster, "root").WriteAsync("default", batch, null, default));
+        Assert.IsType<AppliedBatch>(await shared.ClientOf(shared.Cluster, "root").WriteAsync("default", batch, null, default));
     }
 }
 

@@ -5,39 +5,59 @@ namespace MultiDc.Server.Tests.Access.Gateway;
 
 public sealed class ReceiveBudgetTests
 {
+    private const int Step = ReceiveBudget.StepBytes;
+
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
 
     private readonly FakeTimeProvider time = new();
     private readonly ReceiveBudget budget;
     private readonly List<string> aborted = [];
 
-    public ReceiveBudgetTests() => budget = new(100, time);
+    public ReceiveBudgetTests() => budget = new(10 * Step, time);
 
     [Fact]
-    public async Task A_message_waits_until_another_has_arrived()
+    public void One_message_may_be_larger_than_the_budget_and_holds_up_no_other()
     {
-        var first = await TakeAsync("first", 1000);
-        var second = TakeAsync("second", 1);
-        Assert.False(second.IsCompleted);
-
-        first.Dispose();
-        time.Advance(TimeSpan.FromSeconds(1));
-
-        await second.WaitAsync(Patience);
-        Assert.Empty(aborted);
+        Assert.True(Begin("huge").GrowAsync(1000 * Step, default).IsCompleted);
+        Assert.True(Begin("other").GrowAsync(Step, default).IsCompleted);
     }
 
     [Fact]
-    public async Task A_slow_message_loses_its_connection_only_when_another_needs_its_share()
+    public async Task Waiting_messages_continue_in_order()
     {
-        await TakeAsync("slow", 60);
-        time.Advance(ReceiveBudget.Patience);
-        await TakeAsync("second", 60);
-        Assert.Empty(aborted);
+        var (oldest, full) = (Begin("oldest"), Begin("full"));
+        await full.GrowAsync(10 * Step, default);
+        var shares = Enumerable.Range(0, 5).Select(i => Begin($"{i}")).ToArray();
+        var waiting = shares.Select(static share => share.GrowAsync(10 * Step, default)).ToArray();
+        await oldest.GrowAsync(Step, default).WaitAsync(Patience);
 
-        await TakeAsync("third", 60).WaitAsync(Patience);
-        Assert.Equal(["slow"], aborted);
+        full.Dispose();
+        for (var i = 0; i < shares.Length; i++)
+        {
+            await waiting[i].WaitAsync(Patience);
+            Assert.All(shares.Skip(i + 1), static later => Assert.Equal(0, later.Bytes));
+            shares[i].Dispose();
+        }
+
+        Assert.Empty(aborted);
+        Assert.Equal(Step, budget.TakenBytes);
     }
 
-    private Task<IDisposable> TakeAsync(string name, long bytes) => budget.TakeAsync(bytes, () => aborted.Add(name), default).AsTask();
+    [Fact]
+    public async Task A_message_loses_its_connection_only_if_it_makes_no_progress_while_another_waits()
+    {
+        var (slow, stalled) = (Begin("slow"), Begin("stalled"));
+        await stalled.GrowAsync(10 * Step, default);
+        for (var i = 1; i <= 10; i++)
+        {
+            time.Advance(ReceiveBudget.Patience / 2);
+            await slow.GrowAsync(i * Step, default);
+        }
+
+        Assert.Empty(aborted);
+        await Begin("waiting").GrowAsync(Step, default).WaitAsync(Patience);
+        Assert.Equal(["stalled"], aborted);
+    }
+
+    private ReceiveBudget.Share Begin(string name) => budget.Begin(() => aborted.Add(name));
 }
