@@ -45,7 +45,7 @@ public abstract class MultiDcApplicationOptions
 
     internal MultiDcKeyspace KeyspaceIn(IServiceProvider services) => ClientIn(services).Keyspace(Keyspace);
 
-    internal NeededPermission PermissionFor(IServiceProvider services, string key) => new(ClientIn(services), Keyspace, Application!, key);
+    internal NeededPermission PermissionFor(IServiceProvider services, string prefix) => new(ClientIn(services), Keyspace, prefix);
 }
 
 /// <summary>The options of the distributed cache.</summary>

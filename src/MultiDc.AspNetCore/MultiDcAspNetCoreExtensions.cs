@@ -149,7 +149,8 @@ public static class MultiDcAspNetCoreExtensions
         PermissionCheck.Add(services, provider =>
         {
             var options = provider.GetRequiredService<IOptionsMonitor<MultiDcSingletonOptions>>().Get(name);
-            return options.PermissionFor(provider, MultiDcLocks.KeyOf(SingletonRunner.LockNameOf(options, name)));
+            var key = MultiDcLocks.KeyOf(SingletonRunner.LockNameOf(options, name));
+            return options.PermissionFor(provider, SingletonRunner.PrefixOf(options)) with { Key = key };
         });
         services.AddKeyedSingleton(name, (provider, _) => new SingletonRunner(
             name,

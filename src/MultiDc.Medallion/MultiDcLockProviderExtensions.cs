@@ -47,7 +47,8 @@ public static class MultiDcLockProviderExtensions
         {
             var options = provider.GetRequiredService<IOptions<MultiDcLockProviderOptions>>().Value;
             var client = provider.GetMultiDcClient(options.ServiceKey, options.ConnectionString);
-            return new(client, options.Keyspace, options.Application!, MultiDcLocks.KeyOf(LockProvider.PrefixOf(options)));
+            var prefix = LockProvider.PrefixOf(options);
+            return new(client, options.Keyspace, prefix) { Key = MultiDcLocks.KeyOf(prefix) };
         });
         return services.AddSingleton<IDistributedLockProvider>(static provider =>
         {

@@ -12,6 +12,7 @@ using Microsoft.Extensions.Hosting;
 using MultiDc.Client.Hosting;
 using MultiDc.Grains;
 using MultiDc.Medallion;
+using MultiDc.OrleansProviders.Applications;
 using MultiDc.Server.Hosting;
 
 namespace MultiDc.AspNetCore.Tests;
@@ -37,11 +38,12 @@ public sealed partial class FarmTests(FarmCluster shared) : IClassFixture<FarmCl
         var user = await cluster.AddUserAsync("shop", "default", "shop/");
         var (keys, browser) = (cluster.ClientIn("dc2").Keyspace("default"), new CookieContainer());
         await keys.PutAsync("shop/{config}/Mail:Host", "first");
+        var formerRun = await keys.GetStringAsync("shop/singleton/{mail}/last-run");
         await using var first = await WebProcess.StartAsync(cluster.SettingsFor("dc1", user), "shop", PageExamples.AddAll);
         await first.AskAsync(browser, "/login");
         Assert.Equal("ada:tea", await first.AskAsync(browser, "/cart?add=tea"));
-        await Eventually.HoldsAsync(async () => await keys.GetEntryAsync("shop/{mail}/last-run") is not null);
-        var firstRun = await keys.GetStringAsync("shop/{mail}/last-run");
+        await Eventually.HoldsAsync(async () => await keys.GetStringAsync("shop/singleton/{mail}/last-run") != formerRun);
+        var firstRun = await keys.GetStringAsync("shop/singleton/{mail}/last-run");
 
         await cluster.KillAsync("dc1");
         try
@@ -59,13 +61,43 @@ public sealed partial class FarmTests(FarmCluster shared) : IClassFixture<FarmCl
             await Eventually.HoldsAsync(() => settings["Mail:Host"] == "smtp.example.org");
 
             Assert.IsAssignableFrom<Applied>(await PageExamples.PayAsync(second.Get<IDistributedLockProvider>()));
-            await Eventually.HoldsAsync(async () => await keys.GetStringAsync("shop/{mail}/last-run") != firstRun);
+            await Eventually.HoldsAsync(async () => await keys.GetStringAsync("shop/singleton/{mail}/last-run") != firstRun);
             Assert.True(second.Log.Has(6430));
         }
         finally
         {
             await cluster.RestartAsync("dc1");
             await cluster.WaitUntilAllRunAsync();
+        }
+    }
+
+    [Fact]
+    public async Task The_web_tier_of_an_application_has_every_feature_but_cannot_change_state_or_settings()
+    {
+        var layout = ApplicationLayout.Of("shop", null, null);
+        TestUser? user = null;
+        foreach (var role in layout.DescribeRoles().Where(role => role.User == layout.WebUser))
+        {
+            user = await cluster.AddUserAsync(role.User, role.Keyspace, role.Prefix, role.Right);
+        }
+
+        var (keys, browser) = (cluster.ClientIn("dc2").Keyspace("default"), new CookieContainer());
+        var formerRun = await keys.GetStringAsync("shop/singleton/{mail}/last-run");
+        await using var web = await WebProcess.StartAsync(cluster.SettingsFor("dc2", user), "shop", PageExamples.AddAll);
+        await web.AskAsync(browser, "/login");
+        Assert.Equal("ada:tea", await web.AskAsync(browser, "/cart?add=tea"));
+        Assert.IsAssignableFrom<Applied>(await PageExamples.PayAsync(web.Get<IDistributedLockProvider>()));
+        await (await web.Get<IDistributedLockProvider>().AcquireLockAsync("no tag")).DisposeAsync();
+        await keys.PutAsync("shop/{config}/Web:Title", "news");
+        await Eventually.HoldsAsync(() => web.Get<IConfiguration>()["Web:Title"] == "news");
+        await Eventually.HoldsAsync(async () => await keys.GetStringAsync("shop/singleton/{mail}/last-run") != formerRun);
+        Assert.False(web.Log.Has(6440));
+
+        foreach (var key in new[] { "shop/state/{cart/ann}/cart", "shop/reminders/a", "shop/clusters/{a}/table", "shop/{config}/A" })
+        {
+            var refusal = await Assert.ThrowsAsync<MultiDcRejectedException>(
+                () => web.Get<IMultiDcClient>().Keyspace("default").PutAsync(key, "changed"));
+            Assert.Equal(RejectionReason.AccessDenied, refusal.Reason);
         }
     }
 
@@ -164,16 +196,16 @@ public sealed partial class FarmTests(FarmCluster shared) : IClassFixture<FarmCl
     public async Task A_missing_permission_stops_the_start_and_the_remedy_names_the_prefix()
     {
         var settings = cluster.SettingsFor("dc2", await cluster.AddUserAsync("blog", "default", "blog/"));
-        await RefusedAsync("write", static builder => builder.Services.AddMultiDcCache());
-        await RefusedAsync("write", static builder => builder.Services.AddDataProtection().PersistKeysToMultiDc());
-        await RefusedAsync("write", static builder => builder.Services.AddMultiDcLockProvider());
-        await RefusedAsync("write", static builder => builder.Services.AddMultiDcSingletonService<PageExamples.Mailer>("mail"));
-        await RefusedAsync("read", static builder => builder.AddMultiDcConfiguration());
+        await RefusedAsync("write", "cache", static builder => builder.Services.AddMultiDcCache());
+        await RefusedAsync("write", "{keys}", static builder => builder.Services.AddDataProtection().PersistKeysToMultiDc());
+        await RefusedAsync("write", "lock", static builder => builder.Services.AddMultiDcLockProvider());
+        await RefusedAsync("write", "singleton", static builder => builder.Services.AddMultiDcSingletonService<PageExamples.Mailer>("mail"));
+        await RefusedAsync("read", "{config}", static builder => builder.AddMultiDcConfiguration());
 
-        async Task RefusedAsync(string right, Action<WebApplicationBuilder> configure)
+        async Task RefusedAsync(string right, string area, Action<WebApplicationBuilder> configure)
         {
             var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => WebProcess.StartAsync(settings, "news", configure));
-            Assert.Contains($"multidc access grant blog {right} default --prefix news/", refusal.Message);
+            Assert.Contains($"multidc access grant blog {right} default --prefix news/{area}/", refusal.Message);
         }
     }
 

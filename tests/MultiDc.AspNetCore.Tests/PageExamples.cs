@@ -35,7 +35,7 @@ internal static class PageExamples
         #region lock
         await using var handle = await locks.AcquireLockAsync("{order-42}", TimeSpan.FromSeconds(30));
         var held = handle.GetMultiDcLock();                                  // held.Token is the fencing token
-        var result = await held.PutAsync("shop/{order-42}/state", "paid");   // rejected if the lock was lost
+        var result = await held.PutAsync("shop/lock/{order-42}/state", "paid");   // rejected if the lock was lost
         #endregion
         return result;
     }
@@ -49,7 +49,7 @@ internal static class PageExamples
             do
             {
                 // Rejected if another process runs the service by now.
-                await held.PutAsync("shop/{mail}/last-run", $"{DateTime.UtcNow:O}", cancellationToken: stoppingToken);
+                await held.PutAsync("shop/singleton/{mail}/last-run", $"{DateTime.UtcNow:O}", cancellationToken: stoppingToken);
             }
             while (await timer.WaitForNextTickAsync(stoppingToken));
         }

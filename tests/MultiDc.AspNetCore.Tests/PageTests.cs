@@ -29,7 +29,7 @@ public sealed partial class PageTests
         Assert.Null(settings["Mail:Port"]);
 
         Assert.IsAssignableFrom<Applied>(await PageExamples.PayAsync(process.Get<IDistributedLockProvider>()));
-        await Eventually.HoldsAsync(async () => await farm.Keys.GetStringAsync("shop/{mail}/last-run") is not null);
+        await Eventually.HoldsAsync(async () => await farm.Keys.GetStringAsync("shop/singleton/{mail}/last-run") is not null);
     }
 
     private static Task<int> RunAsync(IMultiDcClient client, string line)

@@ -59,8 +59,11 @@ public sealed class AdmissionTests
             Assert.NotNull(access.FindProblem(web, SiloPort.Silo));
         }
 
-        string[] features = ["shop/cache/a", "shop/{keys}/a", "shop/{config}/a", "shop/lock/a", "shop/singleton/a"];
+        string[] features = ["shop/cache/a", "shop/{keys}/a", "shop/lock/a", "shop/singleton/a"];
         Assert.All(features, key => Assert.True(May(AccessRight.Write, "default", key)));
+        Assert.True(May(AccessRight.Read, "default", "shop/{config}/a"));
+        Assert.False(May(AccessRight.Write, "default", "shop/{config}/a"));
+        Assert.False(May(AccessRight.Read, "default", "shop/state/{cart/ann}/cart"));
         Assert.False(May(AccessRight.Read, layout.Keyspace, "shop/state/{cart/ann}/cart"));
         Assert.False(May(AccessRight.Write, layout.Keyspace, "shop/global/{shop}/status/1"));
         Assert.False(May(AccessRight.Write, layout.MembershipKeyspace, "shop/clusters/{shop-east}/table"));

@@ -66,6 +66,53 @@ public sealed class PortTests(SharedSystem system)
     }
 
     [Fact]
+    [Trait("Orleans", "internals")]
+    public async Task An_admitted_client_can_do_what_that_of_Orleans_can_but_cannot_act_as_a_silo()
+    {
+        string[] settings = ["MultiDc:Application=masks", "Orleans:ClusterId=masks"];
+        var log = new LogLines();
+        using var silo = await StartSiloAsync(
+            null, silo => silo.UseMultiDcClustering().Services.AddLogging(logging => logging.AddProvider(log)), settings);
+        var address = silo.Services.GetRequiredService<ILocalSiloDetails>().SiloAddress.ToParsableString();
+        using (var honest = await ConnectAsync())
+        {
+            var (grains, echo) = (honest.Services.GetRequiredService<IGrainFactory>(), new Echo());
+            var observer = grains.CreateObjectReference<IEcho>(echo).GetGrainId();
+            Assert.Single(await grains.GetGrain<IManagementGrain>(0).GetHosts());
+            Assert.Equal(7, await silo.Services.GetRequiredService<IGrainFactory>().GetGrain<IEcho>(observer).RepeatAsync(7));
+            GC.KeepAlive(echo);
+            Assert.Empty(log.Of(6380));
+            await honest.StopAsync();
+        }
+
+        await RefusedAsync(GrainId.Create("cart", "ann"), null);
+        await RefusedAsync(GrainId.Create("sys.client", $"hosted-{address}"), null);
+        await RefusedAsync(null, GrainId.Create("sys.svc.migrator", address));
+
+        Assert.Equal(1, await CounterOf(silo).AddAsync());
+        await silo.StopAsync();
+
+        Task<IHost> ConnectAsync() => StartClientAsync(null, static client => client.UseMultiDcClustering(), settings);
+
+        async Task RefusedAsync(GrainId? sender, GrainId? receiver)
+        {
+            var before = log.Of(6380).Count();
+            using var client = await ConnectAsync();
+            if (sender is { } mask)
+            {
+                SetSender(client, mask);
+            }
+
+            var grains = client.Services.GetRequiredService<IGrainFactory>();
+            var call = grains.GetGrain<ICounterGrain>(receiver ?? CounterOf(client).GetGrainId()).AddAsync();
+            call.Ignore();
+            await UntilAsync("the call ends", () => call.IsCompleted || log.Of(6380).Count() > before);
+            Assert.True(log.Of(6380).Count() > before, $"violation: a message from '{sender}' to '{receiver}' was passed on");
+            await client.StopAsync();
+        }
+    }
+
+    [Fact]
     public async Task With_only_global_grains_a_client_connects_to_silos_of_its_own_application_and_to_no_others()
     {
         const string Own = "MultiDc:Application=bare";
@@ -135,6 +182,14 @@ public sealed class PortTests(SharedSystem system)
         void Connect(IClientBuilder client) => client.UseStaticClustering(gateway).UseMultiDc();
 
         static bool IsRefusal(string line) => line.Contains("user 'neighbor', who is no client of application 'default'");
+    }
+
+    private static void SetSender(IHost client, GrainId sender)
+    {
+        var runtime = client.Services.GetRequiredService(typeof(IClusterClient).Assembly.GetType("Orleans.OutsideRuntimeClient", true)!);
+        var address = runtime.GetType().GetProperty("CurrentActivationAddress")!;
+        var own = (GrainAddress)address.GetValue(runtime)!;
+        address.SetValue(runtime, new GrainAddress { SiloAddress = own.SiloAddress, GrainId = sender, ActivationId = own.ActivationId });
     }
 
     private static ICounterGrain CounterOf(IHost host) => host.Services.GetRequiredService<IGrainFactory>().GetGrain<ICounterGrain>("ann");

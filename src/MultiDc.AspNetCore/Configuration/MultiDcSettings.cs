@@ -51,7 +51,7 @@ internal partial class MultiDcSettings(MultiDcConfigurationOptions options) : Co
         }
         catch (MultiDcRejectedException denial) when (denial.Reason == RejectionReason.AccessDenied)
         {
-            var permission = new NeededPermission(client, options.Keyspace, options.Application!, prefix) { Writes = false };
+            var permission = new NeededPermission(client, options.Keyspace, prefix) { Writes = false };
             var advice = await permission.DescribeDenialAsync(CancellationToken.None).ConfigureAwait(false);
             throw new MultiDcRejectedException(denial.Reason, advice);
         }

@@ -22,8 +22,10 @@ internal sealed partial class SingletonRunner(
     private readonly IMultiDcLocks locks = services.GetMultiDcLocks(options.ServiceKey, options.ConnectionString)
         .With(new() { Keyspace = options.Keyspace, TimeToLive = options.TimeToLive });
 
+    public static string PrefixOf(MultiDcSingletonOptions options) => $"{options.Application}/singleton/";
+
     public static string LockNameOf(MultiDcSingletonOptions options, string name) =>
-        KeyText.Join($"{options.Application}/singleton/", name, LockWait.MaxNameBytes);
+        KeyText.Join(PrefixOf(options), name, LockWait.MaxNameBytes);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {

@@ -3,10 +3,12 @@ namespace MultiDc.Client.Integrations;
 /// <summary>A permission without which a feature cannot work.</summary>
 /// <param name="Client">The feature's client.</param>
 /// <param name="Keyspace">Its keyspace.</param>
-/// <param name="Application">The application's name.</param>
-/// <param name="Key">One of the feature's keys. It need not exist.</param>
-internal sealed record NeededPermission(IMultiDcClient Client, string Keyspace, string Application, string Key)
+/// <param name="Prefix">The prefix of its keys, or of the names of its locks.</param>
+internal sealed record NeededPermission(IMultiDcClient Client, string Keyspace, string Prefix)
 {
+    /// <summary>One of the feature's keys. It need not exist.</summary>
+    public string Key { get; init; } = Prefix;
+
     /// <summary>False if the feature only reads.</summary>
     public bool Writes { get; init; } = true;
 
@@ -24,13 +26,13 @@ internal sealed record NeededPermission(IMultiDcClient Client, string Keyspace, 
         return keyspace.BatchAsync([When.ModifiedAt(Key, new(ulong.MaxValue))], [Do.Delete(Key)], cancellationToken);
     }
 
-    /// <summary>Says how to get the permission. A silo's own advice would grant the whole keyspace.</summary>
+    /// <summary>Says how to get the permission. Any wider one could give a web tier the state of grains.</summary>
     /// <exception cref="MultiDcException">No datacenter answers.</exception>
     public async Task<string> DescribeDenialAsync(CancellationToken cancellationToken)
     {
         var user = (await Callers.DescribeAsync(Client, cancellationToken).ConfigureAwait(false))?.User ?? "USER";
         var right = Writes ? "write" : "read";
-        return $"User '{user}' has no permission to {right} '{Application}/' in keyspace '{Keyspace}'. Check the application's name and "
-            + $"certificate. An administrator can allow it: multidc access grant {user} {right} {Keyspace} --prefix {Application}/";
+        return $"User '{user}' has no permission to {right} '{Prefix}' in keyspace '{Keyspace}'. Check the application's name and "
+            + $"certificate. An administrator can allow it: multidc access grant {user} {right} {Keyspace} --prefix {Prefix}";
     }
 }

@@ -12,6 +12,7 @@ namespace MultiDc.Host.Setup;
 internal sealed class InitCommand(Surroundings surroundings)
 {
     private const string PlanFile = "init.json";
+    private const string FirstRunFile = $"first-run{SetupFolder.UnfinishedSuffix}";
     private const string AdminFile = "admin.json";
     private const string ValuesFile = "values.yaml";
     private const string SiloKeyFile = $"{SetupFolder.Secrets}/silo.key";
@@ -66,12 +67,6 @@ internal sealed class InitCommand(Surroundings surroundings)
 
     private static void AddSecrets(SetupFolder folder, SystemPlan plan)
     {
-        // Once a silo's folder exists, the secrets are complete, and the operator may have moved some to a safer place.
-        if (plan.Datacenters.Any(one => folder.Has(one.Name)))
-        {
-            return;
-        }
-
         if (!folder.Certificates.HasAuthority && !HasCertificate(plan.Datacenters[0].Name))
         {
             folder.Certificates.CreateAuthority();
@@ -98,7 +93,7 @@ internal sealed class InitCommand(Surroundings surroundings)
         bool HasCertificate(string name) => folder.Has($"{SetupFolder.Secrets}/{name}.pem");
     }
 
-    private static void AddSilo(SetupFolder folder, SystemPlan plan, PlannedDatacenter own)
+    private static void AddSilo(SetupFolder folder, SystemPlan plan, PlannedDatacenter own, bool isFirstRun)
     {
         folder.AddCopy($"{own.Name}/ca.pem", "ca.pem");
         folder.AddCopy($"{own.Name}/silo.pem", $"{own.Name}.pem");
@@ -107,14 +102,12 @@ internal sealed class InitCommand(Surroundings surroundings)
             folder.AddCopy($"{own.Name}/{BackupKey}", BackupKey);
         }
 
-        // The silo deletes the marker when it uses it, and a repeated command must not bring it back.
-        var settings = $"{own.Name}/appsettings.json";
-        if (!folder.Has(settings))
+        if (isFirstRun)
         {
             folder.Add($"{own.Name}/{SettingsFiles.DataFolder}/{BootstrapMarker.FileName}", static () => MarkerText);
         }
 
-        folder.Add(settings, () => SetupFolder.TextOf(SettingsFiles.OfSilo(plan, own, folder.Read(SiloKeyFile))));
+        folder.Add($"{own.Name}/appsettings.json", () => SetupFolder.TextOf(SettingsFiles.OfSilo(plan, own, folder.Read(SiloKeyFile))));
     }
 
     private static CommandException Wrong(string problem) => new(ExitCode.WrongUsage, problem);
@@ -133,13 +126,25 @@ internal sealed class InitCommand(Surroundings surroundings)
             throw new CommandException(ExitCode.DataFolderUnusable, $"{path} {content}, so nothing was changed. Choose another folder");
         }
 
-        folder.Add(PlanFile, () => record);
-        AddSecrets(folder, plan);
-        foreach (var datacenter in plan.Datacenters)
+        // Only the first run may write a CA or bootstrap markers. Any file may have been moved away since, so a missing one tells nothing.
+        if (folder.IsEmpty)
         {
-            AddSilo(folder, plan, datacenter);
+            folder.Add(FirstRunFile, static () => "");
         }
 
+        var isFirstRun = folder.Has(FirstRunFile);
+        folder.Add(PlanFile, () => record);
+        if (isFirstRun)
+        {
+            AddSecrets(folder, plan);
+        }
+
+        foreach (var datacenter in plan.Datacenters)
+        {
+            AddSilo(folder, plan, datacenter, isFirstRun);
+        }
+
+        folder.Remove(FirstRunFile);
         folder.Add(AdminFile, () => SetupFolder.TextOf(SettingsFiles.OfAdministrator(plan)));
         if (values is not null)
         {

@@ -14,10 +14,9 @@ internal sealed class SetupFolder(string root, TimeProvider time)
     public const string Secrets = "certs";
     public const string Applications = "apps";
     public const string Administrator = SecurityRules.DefaultAdministrator;
+    public const string UnfinishedSuffix = ".new";
 
     public static readonly TimeSpan CertificateLifetime = TimeSpan.FromDays(365);
-
-    private const string UnfinishedSuffix = ".new";
 
     // These files are never part of a web page, and people read the paths and addresses in them.
     private static readonly JsonSerializerOptions Readable =
@@ -52,6 +51,13 @@ internal sealed class SetupFolder(string root, TimeProvider time)
 
     /// <inheritdoc cref="Add"/>
     public void AddCopy(string file, string secret) => Add(file, () => Read($"{Secrets}/{secret}"));
+
+    /// <exception cref="CommandException">The file exists, and cannot be deleted.</exception>
+    public void Remove(string file) => Try(PathOf(file), () =>
+    {
+        File.Delete(PathOf(file));
+        return true;
+    });
 
     private static bool IsUnfinished(string path) => path.EndsWith(UnfinishedSuffix, StringComparison.Ordinal);
 

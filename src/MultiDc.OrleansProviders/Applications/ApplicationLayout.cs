@@ -26,7 +26,7 @@ internal sealed record ApplicationLayout(string Name, string Keyspace, string Me
     private const int ReminderShards = 4;
     private const int DatacentersToSurvive = 3;
 
-    private static readonly string[] AspNetCoreAreas = ["cache", "{keys}", "{config}", "lock", "singleton"];
+    private static readonly string[] AreasThatWebWrites = ["cache", "{keys}", "lock", "singleton"];
 
     public string Prefix => $"{Name}/";
 
@@ -95,11 +95,11 @@ internal sealed record ApplicationLayout(string Name, string Keyspace, string Me
             yield return new(WebUser, keyspace, new ApplicationAccess(Name, keyspace).PrefixOf(SiloPort.Gateway), AccessRight.Write);
         }
 
-        // Where the silos have their keys, the whole prefix would let the web tier change them.
-        string[] prefixes = UsesDefaultKeyspace ? [.. AspNetCoreAreas.Select(area => $"{Prefix}{area}/")] : [Prefix];
-        foreach (var prefix in prefixes)
+        // Never the whole prefix: any named provider may keep its data in this keyspace, and silos load their configuration from it.
+        yield return new(WebUser, DefaultKeyspace, $"{Prefix}{{config}}/", AccessRight.Read);
+        foreach (var area in AreasThatWebWrites)
         {
-            yield return new(WebUser, DefaultKeyspace, prefix, AccessRight.Write);
+            yield return new(WebUser, DefaultKeyspace, $"{Prefix}{area}/", AccessRight.Write);
         }
     }
 

@@ -1,12 +1,16 @@
 using System.Net;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
+using MultiDc.Client.OrleansInternals;
 using MultiDc.Routing.Certificates;
 using MultiDc.Routing.Tls;
 
 namespace MultiDc.OrleansProviders.Ports;
 
-/// <summary>Runs behind TLS, and keeps a connection only while the user at its other end belongs to the application.</summary>
+/// <summary>
+/// Runs behind TLS, and keeps a connection only while the user at its other end belongs to the application. At the gateway, that end must
+/// also speak only as a client.
+/// </summary>
 /// <param name="access">The rule.</param>
 /// <param name="users">Knows the permissions.</param>
 /// <param name="siloSubject">Returns the subject of this silo's own certificate. Null in an Orleans client.</param>
@@ -45,7 +49,23 @@ internal sealed partial class PeerAdmission(
 
         using var timer = new PeriodicTimer(Period, time);
         WatchAsync(connection, peer, port, timer).Ignore();
-        await next(connection).ConfigureAwait(false);
+        if (port == SiloPort.Silo)
+        {
+            await next(connection).ConfigureAwait(false);
+            return;
+        }
+
+        // Orleans believes what a message says about its sender, and so do call filters.
+        await GuardedInput.RunAsync(connection, next, head => Check(head, connection, peer)).ConfigureAwait(false);
+    }
+
+    private void Check(ReadOnlySpan<byte> head, ConnectionContext connection, PeerCertificate peer)
+    {
+        if (MessageHead.FindProblemAtApplication(head) is { } problem)
+        {
+            LogEnded(logger, connection.RemoteEndPoint, ForeignText.Quoted(peer.Subject), $"was used at the gateway, and {problem}");
+            throw new ConnectionAbortedException($"A client's connection was ended: {problem}");
+        }
     }
 
     // It ends when the timer is disposed of.

@@ -8,8 +8,7 @@ namespace MultiDc.Server.Access;
 /// Finds out who calls and what he may do, and refuses what he may not. With <see cref="AccessMode.Report"/> it only says so.
 /// </summary>
 internal sealed class AccessGate(
-    AccessKeeper keeper, TicketIssuer tickets, SessionProofs sessions, SiloAuthenticator silos, AuditLog audit, LoginClock clock,
-    CertificateLogin certificates)
+    AccessKeeper keeper, TicketIssuer tickets, SessionProofs sessions, SiloAuthenticator silos, AuditLog audit, LoginClock clock)
 {
     /// <summary>Whether rights are checked.</summary>
     public AccessMode Mode => keeper.Mode;
@@ -27,7 +26,7 @@ internal sealed class AccessGate(
     /// Adds the proof whose session it is, for a user who has logged in. The mode does not matter, because sessions go on when it changes.
     /// </summary>
     public OpenSessionReply Prove(OpenSessionReply reply, OpenSessionRequest request, ShardId shard) =>
-        reply.Session is { } session && Identify(request.Ticket) is { Holder: TicketHolder.User } user
+        reply.Session is { } session && Identify(request.Ticket) is { Holder: not null, IsSilo: false } user
             ? reply with { Proof = sessions.Create(shard, session, user.Name) } : reply;
 
     /// <summary>Finds out who has made the current call.</summary>
@@ -55,9 +54,6 @@ internal sealed class AccessGate(
         : caller.IsSilo || Policy.IsAdministrator(caller.Name) ? KeyspaceRights.All
         : keeper.IsReady ? Policy.RightsOf(caller.Name, keyspace)
         : KeyspaceRights.None;
-
-    /// <summary>True if the caller has logged in with the certificate of a silo.</summary>
-    public bool HasSiloCertificate(Caller caller) => caller.Holder is not null && certificates.SiloNames().Contains(caller.Name);
 
     /// <summary>Notes that a request is not allowed.</summary>
     /// <param name="caller">Who has made it.</param>
@@ -106,7 +102,7 @@ internal sealed class AccessGate(
         return RefusalOf(caller, what, AccessRight.Admin, AccessRole.AllKeyspaces, rights);
     }
 
-    private Rejected RefusalOf(Caller caller, string what, AccessRight right, string keyspace, KeyspaceRights? rights)
+    private static Rejected RefusalOf(Caller caller, string what, AccessRight right, string keyspace, KeyspaceRights? rights)
     {
         if (caller.Holder is null)
         {
@@ -122,7 +118,7 @@ internal sealed class AccessGate(
         }
 
         // Operators often pass a silo's configuration file, and thereby its certificate, without meaning to act as that silo.
-        var hint = HasSiloCertificate(caller)
+        var hint = caller.HasSiloCertificate
             ? "That is a silo's certificate; to use your own, pass it with --identity. "
             : "";
         return new(

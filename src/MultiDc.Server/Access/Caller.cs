@@ -26,6 +26,9 @@ internal readonly record struct Caller(TicketHolder? Holder, string Name, string
     /// <summary>True for silos, which may do everything.</summary>
     public bool IsSilo => Holder == TicketHolder.Silo;
 
+    /// <summary>True if the caller has logged in with the certificate of a silo.</summary>
+    public bool HasSiloCertificate => Holder == TicketHolder.SiloCertificate;
+
     /// <summary>The caller in messages.</summary>
     public override string ToString() => Holder switch
     {

@@ -34,6 +34,10 @@ internal sealed class CertificateLogin(string clusterId, string siloKey, TimePro
     // Another silo may check the nonce. Certificates are checked by this machine's clock, as in the TLS handshake.
     private DateTimeOffset NonceTime => (agreed ?? time).GetUtcNow();
 
+    /// <summary>True if a certificate, which must have been checked, has a DNS name of this system's silos.</summary>
+    public bool IsOfSilo(X509Certificate2 certificate) =>
+        SiloNames().ToArray() is { Length: > 0 } names && CertificateCheck.FindInName(certificate, names) is null;
+
     /// <summary>Creates a nonce.</summary>
     public byte[] CreateNonce()
     {

@@ -57,7 +57,7 @@ internal sealed class ClientCallFilter(AccessGate gate, AuditLog audit, IOptions
             var rights = gate.RightsOf(caller, keyspace);
             var right = rule is null ? AccessRight.Admin : rule.Right ?? AccessRight.Read;
             isAllowed = rule is not null && rights is not null && (rule.Right is null || rights.Has(right));
-            isAllowed |= rule is { AdmitsSiloCertificates: true } && gate.HasSiloCertificate(caller);
+            isAllowed |= rule is { AdmitsSiloCertificates: true } && caller.HasSiloCertificate;
             if (!isAllowed && gate.Refuse(caller, Describe(rule, context), right, keyspace, rights) is { } refusal)
             {
                 if (rule?.Describe is { } change)

@@ -1,3 +1,4 @@
+using System.Security.Cryptography.X509Certificates;
 using MultiDc.Grains;
 using MultiDc.Routing.Certificates;
 using MultiDc.Server.Basics;
@@ -19,7 +20,7 @@ internal sealed class LoginHandler(
     CertificateLogin login, TicketIssuer tickets, TrustedAuthorities authorities, AccessKeeper keeper, SiloAuthenticator silos,
     AuditLog audit, ClientAddresses addresses, RingView view, LoginClock clock)
 {
-    // Silos of release 0.6.0 cannot read a ticket that names its CAs.
+    // Silos of release 0.6.0 cannot read a ticket that names its CAs, and prove no session of a holder whom they do not know.
     private const int ProtocolWithAuthorities = 7;
 
     public LoginChallenge Begin() => new(
@@ -40,12 +41,15 @@ internal sealed class LoginHandler(
         }
 
         var members = view.Ring.Members;
-        var namesAuthorities = members.Any() && members.All(static silo => silo.Protocol >= ProtocolWithAuthorities);
+        var hasOldSilo = !members.All(static silo => silo.Protocol >= ProtocolWithAuthorities);
+        var namesAuthorities = members.Any() && !hasOldSilo;
         var origin = new LoginOrigin(
             address, certificate.SerialNumber, namesAuthorities ? new(certificate.IssuerKey, certificate.RootKey) : null);
         audit.LoggedIn(user, origin);
         var left = certificate.End - clock.GetUtcNow();
-        var ticket = tickets.Issue(TicketHolder.User, user, origin, certificate.End);
+        using var own = X509CertificateLoader.LoadCertificate(request.Certificates[0].Span);
+        var holder = !hasOldSilo && login.IsOfSilo(own) ? TicketHolder.SiloCertificate : TicketHolder.User;
+        var ticket = tickets.Issue(holder, user, origin, certificate.End);
         return new(null, user, ticket, left < Ticket.Lifetime ? left : Ticket.Lifetime);
     }
 

@@ -32,8 +32,8 @@ internal abstract partial class RecordKeeper<T>(
 
     private readonly TimeSpan period = options.RingRefreshPeriod < LongestPeriod ? options.RingRefreshPeriod : LongestPeriod;
     private readonly Lock learning = new();
+    private readonly TaskCompletionSource ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile T? known;
-    private volatile bool isReady;
     private string? trouble;
 
     /// <summary>Whether this silo checks rights.</summary>
@@ -43,7 +43,10 @@ internal abstract partial class RecordKeeper<T>(
     /// False until the silo has read the record, or has tried to and goes by its last copy. That one may have what was revoked while the
     /// silo did not run. So until then, nobody must go by it.
     /// </summary>
-    public bool IsReady => isReady;
+    public bool IsReady => ready.Task.IsCompleted;
+
+    /// <summary>Ends when <see cref="IsReady"/> becomes true.</summary>
+    public Task WhenReady => ready.Task;
 
     private T Known => known ?? empty;
 
@@ -191,25 +194,33 @@ internal abstract partial class RecordKeeper<T>(
                 var read = await shards.Router.ReadAsync(ShardId.Ring, shards.RingPlaces, key, Patience, stoppingToken);
                 if (read is not ReadServed { Entry: var entry })
                 {
-                    isReady |= Known.Version > 0;
+                    UseLastCopy();
                     Report("the ring's shard does not answer");
                     continue;
                 }
 
                 var record = entry is null ? empty : Deserialize(entry.Value.Span);
                 Learn(record);
-                isReady = true;
+                ready.TrySetResult();
                 trouble = null;
                 await stored.KeepAsync(record).AsTask().WaitAsync(Patience, time, stoppingToken);
             }
             catch (Exception exception)
             {
                 stoppingToken.ThrowIfCancellationRequested();
-                isReady |= Known.Version > 0;
+                UseLastCopy();
                 Report(exception.Message);
             }
         }
         while (await timer.WaitForNextTickAsync(stoppingToken));
+    }
+
+    private void UseLastCopy()
+    {
+        if (Known.Version > 0)
+        {
+            ready.TrySetResult();
+        }
     }
 
     // Two readings may end in the opposite order.

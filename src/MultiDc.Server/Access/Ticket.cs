@@ -14,6 +14,9 @@ internal enum TicketHolder : byte
 
     /// <summary>The application in a silo's own process. It may do everything, as the silo could.</summary>
     Silo = 2,
+
+    /// <summary>A user who has logged in with a certificate that has the DNS name of a silo. He may also bootstrap the system.</summary>
+    SiloCertificate = 3,
 }
 
 /// <summary>How a user has logged in.</summary>

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
+using MultiDc.Client.OrleansInternals;
 using PipeRead = System.IO.Pipelines.ReadResult;
 
 namespace MultiDc.Server.OrleansInternals;

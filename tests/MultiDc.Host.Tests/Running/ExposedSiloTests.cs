@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
 using Microsoft.Extensions.Configuration;
 using MultiDc.Host.Silo;
@@ -57,7 +59,6 @@ public sealed class ExposedSiloTests : IDisposable
     {
         var gateway = Testing.TestPorts.Next();
         await SucceedAsync("init", "prod", $"east=127.0.0.1:{gateway}");
-        await SucceedAsync("certs", "client", "stranger", "--folder", folder.File("prod/certs"));
         string[] admin = ["--config", folder.File("prod/admin.json"), "--timeout", "60"];
         await using (var first = await StartAsync("east"))
         {
@@ -65,7 +66,11 @@ public sealed class ExposedSiloTests : IDisposable
             Assert.False(File.Exists(folder.File("prod/east/data/BOOTSTRAP")));
         }
 
-        Directory.Delete(folder.File("prod/east/data"), recursive: true);
+        // The machine is lost, and the operator repeats the command to get its folder back.
+        Directory.Delete(folder.File("prod/east"), recursive: true);
+        await SucceedAsync("init", "prod", $"east=127.0.0.1:{gateway}");
+        Issue("prod/east/silo.pem", "MultiDc East", "east.dc.multidc");
+        Issue("prod/certs/stranger.pem", "east.dc.multidc", null);
         await using var wiped = await StartAsync("east");
         await UntilSaidAsync(WaitsForMarker, "status", "--config", folder.File("prod/admin.json"), "--timeout", "3");
 
@@ -74,7 +79,7 @@ public sealed class ExposedSiloTests : IDisposable
         Assert.NotEqual(0, refused.ExitCode);
         await UntilSaidAsync(WaitsForMarker, "status", "--config", folder.File("prod/admin.json"), "--timeout", "3");
 
-        // As the Helm chart does it, with the silo's certificate.
+        // As the Helm chart does it, with the silo's certificate. Only its DNS name says that it is one.
         await SucceedAsync("bootstrap", "--config", folder.File("prod/east/appsettings.json"), "--timeout", "60");
         await SucceedAsync(["put", "greeting", "again", .. admin]);
     }
@@ -122,6 +127,23 @@ public sealed class ExposedSiloTests : IDisposable
         return RunningSilo.StartAsync(
             folder.Path, "--config", file, "--set", "Silo:ListenAddress=0.0.0.0", "--set", $"Silo:SiloPort={Testing.TestPorts.Next()}",
             "--set", "Web:Address=", "--set", "MultiDc:FoundingDelay=00:00:00", "--set", "MultiDc:Keyspaces:0:ShardCount=1");
+    }
+
+    private void Issue(string file, string commonName, string? dnsName)
+    {
+        using var authority = X509Certificate2.CreateFromPemFile(folder.File("prod/certs/ca.pem"), folder.File("prod/certs/ca-key.pem"));
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest($"CN={commonName}", key, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new("1.3.6.1.5.5.7.3.1"), new("1.3.6.1.5.5.7.3.2")], false));
+        if (dnsName is not null)
+        {
+            var names = new SubjectAlternativeNameBuilder();
+            names.AddDnsName(dnsName);
+            request.CertificateExtensions.Add(names.Build());
+        }
+
+        using var issued = request.Create(authority, authority.NotBefore, DateTimeOffset.UtcNow.AddDays(90), Guid.NewGuid().ToByteArray());
+        File.WriteAllText(folder.File(file), $"{issued.ExportCertificatePem()}\n{key.ExportPkcs8PrivateKeyPem()}\n");
     }
 
     private async Task SucceedAsync(params string[] arguments)

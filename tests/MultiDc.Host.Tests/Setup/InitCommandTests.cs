@@ -59,6 +59,11 @@ public sealed class InitCommandTests : IDisposable
         {
             InterruptAfter(order[..written]);
             var before = Files();
+            if (written < order.Length - 1)
+            {
+                await File.WriteAllTextAsync(Path.Combine(Root, "first-run.new"), "");
+            }
+
             await InitAsync();
 
             // A CA whose key was never written has signed nothing, and gets a successor in the same file.
@@ -92,6 +97,25 @@ public sealed class InitCommandTests : IDisposable
         await InitAsync();
 
         Assert.Equal(before, Files());
+    }
+
+    [Fact]
+    public async Task A_folder_that_was_moved_away_comes_back_without_a_marker_and_with_no_other_CA()
+    {
+        await InitAsync();
+        var first = Files();
+        MoveAway("east", "west", "north");
+        File.Delete(Path.Combine(Root, "admin.json"));
+
+        await InitAsync();
+
+        Assert.Equal(first.Where(static file => !file.Key.EndsWith("BOOTSTRAP", StringComparison.Ordinal)), Files());
+
+        MoveAway("east", "west", "north", "certs");
+        Assert.Equal(73, (await command.RunAsync(["init", Root, .. Three])).ExitCode);
+        Assert.Equal(["admin.json", "init.json"], Files().Keys);
+
+        void MoveAway(params string[] names) => Array.ForEach(names, name => Directory.Delete(Path.Combine(Root, name), recursive: true));
     }
 
     [Theory]

@@ -43,8 +43,7 @@ public sealed class AccessGateTests : IAsyncDisposable
         parts.AddRange([stored, keeper, audit]);
         await keeper.StartingAsync(default);
         return new(
-            keeper, new("multidc", "k", TimeProvider.System), new("multidc", "k"), TestGate.Open, audit, new(TimeProvider.System),
-            new("multidc", "k", TimeProvider.System));
+            keeper, new("multidc", "k", TimeProvider.System), new("multidc", "k"), TestGate.Open, audit, new(TimeProvider.System));
     }
 
     public async ValueTask DisposeAsync()

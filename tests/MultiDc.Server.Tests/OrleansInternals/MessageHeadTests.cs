@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Pipelines;
 using System.Text;
-using MultiDc.Server.OrleansInternals;
+using MultiDc.Client.OrleansInternals;
 
 namespace MultiDc.Server.Tests.OrleansInternals;
 
@@ -59,6 +59,32 @@ public sealed class MessageHeadTests
     {
         var head = HeadOf(Response, Client + "+observer", $"{type}/{new string('7', 1000)}");
         Assert.Equal(isAllowed, MessageHead.FindProblem(head.AsSpan(..MessageHead.MaxBytes), Own, hasStreams: false) is null);
+    }
+
+    [Theory]
+    [InlineData(Request, Client, "manage/0", true)]
+    [InlineData(Request, Client, "sys.svc.manifest/x", true)]
+    [InlineData(Request, Client, "sys.svc.migrator/x", false)]
+    [InlineData(Request, "sys.client/hosted-127.0.0.1:11111", "game/7", false)]
+    [InlineData(OneWay, "game/8", "game/7", false)]
+    [InlineData(Response, Client + "+observer", "sys.client/hosted-127.0.0.1:11111", true)]
+    [InlineData(Response, Client + "+observer", "sys.svc.user.0A1B2C3D/x", true)]
+    [InlineData(Response, Client + "+observer", "sys.svc.stream.agent/x", true)]
+    [InlineData(Response, Client, "sys.svc.clustering/x", false)]
+    public void At_an_application_a_client_sends_only_what_that_of_Orleans_can(int direction, string from, string to, bool isAllowed) =>
+        Assert.Equal(isAllowed, MessageHead.FindProblemAtApplication(HeadOf(direction, from, to)) is null);
+
+    [Fact]
+    public void At_an_application_a_grain_type_can_be_long_but_a_long_sender_hides_no_service()
+    {
+        var generic = HeadOf(Request, Client, $"list`1[{new string('a', 1000)}]/7");
+        Assert.Null(MessageHead.FindProblemAtApplication(generic.AsSpan(..MessageHead.MaxBytes)));
+
+        for (var length = 0; length < MessageHead.MaxBytes; length++)
+        {
+            var head = HeadOf(Request, Client + new string('a', length), $"sys.svc.migrator/{new string('a', 1000)}");
+            Assert.NotNull(MessageHead.FindProblemAtApplication(head.AsSpan(..MessageHead.MaxBytes)));
+        }
     }
 
     [Fact]

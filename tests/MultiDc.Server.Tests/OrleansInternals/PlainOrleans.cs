@@ -3,6 +3,7 @@ using System.IO.Pipelines;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using MultiDc.Client.OrleansInternals;
 using MultiDc.Server.OrleansInternals;
 using MultiDc.Testing;
 using Orleans.Configuration;

@@ -1,11 +1,11 @@
 using System.IO.Pipelines;
 using System.Net;
+using System.Reflection;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Client.OrleansInternals;
 using MultiDc.Routing.Links;
 using MultiDc.Routing.OrleansInternals;
-using MultiDc.Server.OrleansInternals;
 using Orleans.GrainReferences;
 
 namespace MultiDc.Server.Tests.OrleansInternals;
@@ -74,6 +74,36 @@ public sealed class WireFormatTests(PlainOrleans orleans)
         Assert.True(hosted.IsClient());
         Assert.False(ClientIds.IsExternal(hosted));
         Assert.Contains("names a silo", MessageHead.FindProblem(await WriteAsync("Request", hosted, hosted), [], hasStreams: false));
+    }
+
+    [Fact]
+    public async Task No_client_connects_under_the_name_of_the_one_that_the_silo_hosts()
+    {
+        await orleans.Services.GetRequiredService<IGrainFactory>().GetGrain<IManagementGrain>(0).GetHosts();
+        var hosted = orleans.Calls.Last(static call => call.Interface == typeof(IManagementGrain)).Source!.Value;
+        using var client = orleans.BuildClient(static builder => builder.UseConnectionRetryFilter(static (_, _) => Task.FromResult(false)));
+        var details = client.Services.GetRequiredService(typeof(IClusterClient).Assembly.GetType("Orleans.LocalClientDetails", true)!);
+        var id = details.GetType().GetField("<ClientId>k__BackingField", BindingFlags.NonPublic | BindingFlags.Instance)!;
+        id.SetValue(details, id.FieldType.GetMethod("Create", [typeof(string)])!.Invoke(null, [$"{hosted.Key}"]));
+
+        await Assert.ThrowsAnyAsync<OrleansException>(() => client.StartAsync());
+
+        Assert.All(orleans.Heads, static head => Assert.NotNull(MessageHead.FindClient(head)));
+    }
+
+    [Theory]
+    [InlineData("ManifestProviderType", true)]
+    [InlineData("StreamPullingAgentType", true)]
+    [InlineData("CancellationManagerType", true)]
+    [InlineData("TestHooksSystemTargetType", true)]
+    [InlineData("ActivationMigratorType", false)]
+    public async Task The_services_that_a_client_of_an_application_needs_are_recognized(string receiver, bool isAllowed)
+    {
+        var type = (GrainType)CoreType("Constants").GetField(receiver)!.GetValue(null)!;
+
+        var head = await WriteAsync("Request", GrainId.Create(GrainTypePrefix.ClientPrefix, "a"), GrainId.Create(type, "key"));
+
+        Assert.Equal(isAllowed, MessageHead.FindProblemAtApplication(head) is null);
     }
 
     private static Type CoreType(string name) => typeof(IClusterClient).Assembly.GetType($"Orleans.Runtime.{name}", throwOnError: true)!;

@@ -77,7 +77,7 @@ public sealed partial class ChartTests
     {
         const string Space = "bootstrap";
         Assert.DoesNotContain("kind: Job", await HelmAsync(Space, "template", ""));
-        await plane.InstallAsync(Space, plane.ZoneValues);
+        Assert.DoesNotContain("multidc bootstrap", await plane.InstallAsync(Space, plane.ZoneValues));
 
         // An upgrade may be what corrects a failed install.
         await HelmAsync(Space, "upgrade", "image.tag=second");
@@ -85,11 +85,36 @@ public sealed partial class ChartTests
             () => plane.Api.CoreV1.ListNamespacedPodAsync(Space, labelSelector: "job-name=multidc-bootstrap-2"),
             static found => found.Items.Count > 0);
         Assert.Equal("bootstrap", pods.Items[0].Spec.Containers[0].Args[0]);
+        Assert.Equal("--timeout=1h", await LastArgumentAsync("multidc-bootstrap-2"));
         await plane.ReportAsync(pods.Items[0], "Succeeded", isReady: false);
         await plane.RunAsync("kubectl", "wait", "job/multidc-bootstrap-2", "--for", "condition=complete", "--namespace", Space);
 
         await HelmAsync(Space, "upgrade", "image.tag=third");
         Assert.Empty((await plane.Api.BatchV1.ListNamespacedJobAsync(Space)).Items);
+
+        await plane.RunAsync("helm", "rollback", "multidc", "1", "--namespace", Space);
+        Assert.Equal("--help", await LastArgumentAsync("multidc-bootstrap-1"));
+        await HelmAsync(Space, "upgrade", "image.tag=fourth");
+        Assert.Empty((await plane.Api.BatchV1.ListNamespacedJobAsync(Space)).Items);
+
+        // Either the records or the claims are enough to tell.
+        foreach (var lost in new[] { "configmap", "pvc" })
+        {
+            await plane.RunAsync("helm", "uninstall", "multidc", "--namespace", Space);
+            await plane.RunAsync("kubectl", "delete", "pod", "--all", "--force", "--namespace", Space);
+            await plane.RunAsync("kubectl", "delete", lost, "--selector", "app.kubernetes.io/instance=multidc", "--namespace", Space);
+            Assert.Contains("multidc bootstrap", await HelmAsync(Space, "install", ""));
+            Assert.Empty((await plane.Api.BatchV1.ListNamespacedJobAsync(Space)).Items);
+        }
+
+        // As in a kubelet, the last source of a variable wins.
+        async Task<string> LastArgumentAsync(string job)
+        {
+            var container = (await plane.Api.BatchV1.ReadNamespacedJobAsync(job, Space)).Spec.Template.Spec.Containers[0];
+            var maps = (await plane.Api.CoreV1.ListNamespacedConfigMapAsync(Space)).Items;
+            var last = container.EnvFrom.SelectMany(source => maps.Where(map => map.Name() == source.ConfigMapRef.Name)).Last();
+            return last.Data[container.Args[^1].Trim('$', '(', ')')];
+        }
     }
 
     [Fact]

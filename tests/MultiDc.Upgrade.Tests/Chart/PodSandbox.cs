@@ -9,6 +9,7 @@ namespace MultiDc.Upgrade.Tests.Chart;
 internal sealed class PodSandbox(Kubernetes api, V1Pod pod, ContainerImage image, IPAddress address, string node)
 {
     private readonly List<string> arguments = [];
+    private readonly Dictionary<string, string> variables = [];
 
     public V1Pod Pod => pod;
 
@@ -28,13 +29,24 @@ internal sealed class PodSandbox(Kubernetes api, V1Pod pod, ContainerImage image
         }
 
         arguments.AddRange(image.Env.SelectMany(static variable => new[] { "--env", variable }));
+        var maps = (await api.CoreV1.ListNamespacedConfigMapAsync(pod.Namespace())).Items;
+        foreach (var source in Container.EnvFrom ?? [])
+        {
+            foreach (var (name, value) in maps.Where(map => map.Name() == source.ConfigMapRef?.Name).SelectMany(static map => map.Data))
+            {
+                variables[name] = value;
+            }
+        }
+
         foreach (var variable in Container.Env)
         {
-            arguments.AddRange("--env", $"{variable.Name}={await ValueOfAsync(variable)}");
+            variables[variable.Name] = await ValueOfAsync(variable);
         }
+
+        arguments.AddRange(variables.SelectMany(static variable => new[] { "--env", $"{variable.Key}={variable.Value}" }));
     }
 
-    public RunningProcess Start() => Exec([.. image.Entrypoint, .. Container.Args ?? image.Cmd]).Start();
+    public RunningProcess Start() => Exec([.. image.Entrypoint, .. Container.Args?.Select(Expand) ?? image.Cmd]).Start();
 
     /// <summary>A command in the container, as <c>kubectl exec</c> runs it.</summary>
     public TestProcess Exec(params string[] command) => new(
@@ -45,6 +57,9 @@ internal sealed class PodSandbox(Kubernetes api, V1Pod pod, ContainerImage image
         ]);
 
     private static string AccessOf(bool? isReadOnly) => isReadOnly == true ? "ro" : "rw";
+
+    private string Expand(string argument) =>
+        variables.Aggregate(argument, static (text, variable) => text.Replace($"$({variable.Key})", variable.Value));
 
     private async Task<string> CreateVolumeAsync(V1Volume volume)
     {

@@ -1,11 +1,11 @@
-using System.IO.Pipelines;
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Text;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using MultiDc.Access;
-using MultiDc.Routing.Certificates;
+using MultiDc.Client.OrleansInternals;
 using MultiDc.Routing.Tls;
 using MultiDc.Server.Hosting;
 using MultiDc.Server.OrleansInternals;
@@ -19,10 +19,13 @@ namespace MultiDc.Server.Access.Gateway;
 /// call grains as if it were a silo, or answer a silo's question before another silo does. Runs behind TLS, before Orleans.
 /// It also keeps other users of MultiDc from the application's grains, whose calls carry no ticket.
 /// </summary>
-internal sealed class GatewayGuard(
+internal sealed partial class GatewayGuard(
     AccessKeeper keeper, AuditLog audit, ClientAddresses addresses, GrainTypeResolver types, IOptions<MultiDcOptions> settings,
-    ApplicationAccess application, CertificateLogin login)
+    ApplicationAccess application, CertificateLogin login, TimeProvider time, ILogger<GatewayGuard> logger)
 {
+    // The keeper's first attempt takes up to 2 seconds, and the next one follows within a second.
+    private static readonly TimeSpan ReadinessTimeout = TimeSpan.FromSeconds(5);
+
     private readonly byte[][] own =
     [
         .. typeof(GatewayGuard).Assembly.GetTypes().Where(static type => type.IsSubclassOf(typeof(Grain)) && !type.IsAbstract)
@@ -38,23 +41,22 @@ internal sealed class GatewayGuard(
 
     private async Task RunAsync(ConnectionContext connection, ConnectionDelegate next)
     {
-        var open = connection.Transport;
         var address = ClientAddresses.Of((connection.RemoteEndPoint as IPEndPoint)?.Address);
         var user = FindRestrictedUser(connection);
         IDisposable? noted = null;
-        connection.Transport = new Guarded(new GuardedInput(open.Input, head =>
-        {
-            Check(head, address, user);
-            noted ??= MessageHead.FindClient(head) is { } client ? addresses.Add(client, address) : null;
-        }), open.Output);
         try
         {
-            await next(connection);
+            await GuardedInput.RunAsync(connection, next, CheckAndNote, head => DelayUntilReady(head, user));
         }
         finally
         {
-            connection.Transport = open;
             noted?.Dispose();
+        }
+
+        void CheckAndNote(ReadOnlySpan<byte> head)
+        {
+            Check(head, address, user);
+            noted ??= MessageHead.FindClient(head) is { } client ? addresses.Add(client, address) : null;
         }
     }
 
@@ -71,9 +73,15 @@ internal sealed class GatewayGuard(
             return "";
         }
 
-        var isOfSilo = CertificateCheck.FindInName(certificate, [.. login.SiloNames()]) is null;
-        return isOfSilo ? null : CertificateLogin.NameOf(certificate).User;
+        return login.IsOfSilo(certificate) ? null : CertificateLogin.NameOf(certificate).User;
     }
+
+    // Calls to MultiDc's own grains never wait, because they must also reach a silo whose system does not exist yet.
+    private bool IsUndecided(ReadOnlySpan<byte> head, [NotNullWhen(true)] string? user) =>
+        !keeper.IsReady && user is { Length: > 0 } && !keeper.Policy.IsAdministrator(user) && MessageHead.IsForApplication(head, own);
+
+    private Task? DelayUntilReady(ReadOnlySpan<byte> head, string? user) =>
+        keeper.Mode == AccessMode.Enforce && IsUndecided(head, user) ? keeper.WhenReady.WaitAsync(ReadinessTimeout, time) : null;
 
     private string? FindApplicationProblem(ReadOnlySpan<byte> head, string? user)
     {
@@ -88,12 +96,25 @@ internal sealed class GatewayGuard(
 
     private void Check(ReadOnlySpan<byte> head, IPAddress? address, string? user)
     {
-        if ((MessageHead.FindProblem(head, own, hasStreams) ?? FindApplicationProblem(head, user)) is not { } problem)
+        var isServed = keeper.Mode != AccessMode.Enforce;
+        var problem = MessageHead.FindProblem(head, own, hasStreams);
+        if (problem is null && IsUndecided(head, user))
+        {
+            if (isServed)
+            {
+                return;
+            }
+
+            LogNotReady(logger, user);
+            throw new ConnectionAbortedException("A client's connection was ended: this silo has not read the permissions of users yet");
+        }
+
+        problem ??= FindApplicationProblem(head, user);
+        if (problem is null)
         {
             return;
         }
 
-        var isServed = keeper.Mode != AccessMode.Enforce;
         audit.RefusedMessage(address, problem, isServed);
         if (!isServed)
         {
@@ -101,10 +122,8 @@ internal sealed class GatewayGuard(
         }
     }
 
-    private sealed class Guarded(PipeReader input, PipeWriter output) : IDuplexPipe
-    {
-        public PipeReader Input => input;
-
-        public PipeWriter Output => output;
-    }
+    [LoggerMessage(
+        1248, LogLevel.Warning,
+        "The connection of user '{User}' is closed, because this silo has not read the permissions of users yet. The client can retry")]
+    private static partial void LogNotReady(ILogger logger, string user);
 }

@@ -3,6 +3,7 @@ using System.IO.Pipelines;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
+using MultiDc.Client.OrleansInternals;
 using MultiDc.Server.OrleansInternals;
 using Orleans.Configuration;
 using Orleans.Metadata;

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Numerics;
 using System.Text;
 
-namespace MultiDc.Server.OrleansInternals;
+namespace MultiDc.Client.OrleansInternals;
 
 /// <summary>
 /// Reads the beginning of a message of Orleans, which says who sends it and to whom. Pure. Orleans 10.4 writes:
@@ -12,7 +12,7 @@ namespace MultiDc.Server.OrleansInternals;
 /// id: type, key. Each of them: length (1 to 5), and if that is not 0: hash (4), bytes
 /// </code>
 /// </summary>
-internal static class MessageHead
+internal static partial class MessageHead
 {
     /// <summary>
     /// The greatest number of bytes that are read. The sender and the receiver's type are in them if the client is honest. The key of an
