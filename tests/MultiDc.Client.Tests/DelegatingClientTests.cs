@@ -1,6 +1,7 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using MultiDc.Grains;
+using MultiDc.Routing.Links;
 
 namespace MultiDc.Client.Tests;
 
@@ -45,6 +46,9 @@ public sealed class DelegatingClientTests
         var type when type == typeof(WatchStart) => WatchStart.After(new Revision(5)),
         var type when type == typeof(WatchFilter) => WatchFilter.Key("key"u8.ToArray()),
         var type when type == typeof(WriteOperation) => new DeleteOperation("key"u8.ToArray()),
+
+        // A proxy cannot implement the interface's internal member.
+        var type when type == typeof(IDatacenterLinks) => RuntimeHelpers.GetUninitializedObject(typeof(TicketedLinks)),
         { IsInterface: true } type => DispatchProxy.Create(type, typeof(Recorder)),
         { IsClass: true } type => RuntimeHelpers.GetUninitializedObject(type),
         var type => throw new InvalidOperationException($"Add a sample of {type}."),

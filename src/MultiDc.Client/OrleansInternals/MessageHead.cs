@@ -8,7 +8,7 @@ namespace MultiDc.Client.OrleansInternals;
 /// Reads the beginning of a message of Orleans, which says who sends it and to whom. Pure. Orleans 10.4 writes:
 /// <code>
 /// flags (4, little-endian), number (8), id of the sender, id of the receiver, length and address of each one's silo,
-///   and depending on the flags: time to live (4), interface (like a type), and more that <see cref="MessageScan"/> describes
+///   and depending on the flags: time to live (4), interface (like a type), and more that the server's MessageScan describes
 /// id: type, key. Each of them: length (1 to 5), and if that is not 0: hash (4), bytes
 /// </code>
 /// </summary>

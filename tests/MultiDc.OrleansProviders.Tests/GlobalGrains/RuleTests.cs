@@ -100,7 +100,8 @@ public sealed class RuleTests : ProviderTests
             static header =>
             {
                 var again = new byte[Frame.HeaderBytes];
-                var failure = Xunit.Record.Exception(() => Frame.ReadHeader(header).WriteHeader(again));
+                var failure = Xunit.Record.Exception(
+                    () => (Frame.ReadHeader(header, out var length) with { Body = new byte[length] }).WriteHeader(again));
                 return header[0] > 8 || header[12] > 127 || header[16] > 0 ? failure is InvalidDataException : again.SequenceEqual(header);
             },
             iter: 500);

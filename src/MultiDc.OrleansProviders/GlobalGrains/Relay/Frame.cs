@@ -48,11 +48,7 @@ internal readonly record struct Frame(FrameKind Kind, long Number, int TimeoutMi
     /// <summary>An answer whose body is a reason. It has no number yet.</summary>
     public static Frame OfReason(FrameKind kind, string reason) => new(kind, 0, 0, Encoding.UTF8.GetBytes(reason));
 
-    /// <summary>Returns a frame whose body has yet to be read.</summary>
-    /// <exception cref="InvalidDataException">It is no header.</exception>
-    public static Frame ReadHeader(ReadOnlySpan<byte> header) => ReadHeader(header, out var length) with { Body = new byte[length] };
-
-    /// <summary>The same, but it allocates no body.</summary>
+    /// <summary>Returns a frame without its body, and the length of that body.</summary>
     /// <exception cref="InvalidDataException">It is no header.</exception>
     public static Frame ReadHeader(ReadOnlySpan<byte> header, out int length)
     {

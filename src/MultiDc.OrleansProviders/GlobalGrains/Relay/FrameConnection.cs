@@ -3,7 +3,11 @@ using System.Threading.Channels;
 namespace MultiDc.OrleansProviders.GlobalGrains.Relay;
 
 /// <summary>Sends and receives frames on one stream, and notices when the other end falls silent.</summary>
-internal sealed class FrameConnection(Stream stream)
+/// <param name="stream">The connection.</param>
+/// <param name="admit">
+/// Gets each frame's kind and length before its body is allocated. If it returns false, the frame is received without its body.
+/// </param>
+internal sealed class FrameConnection(Stream stream, Func<FrameKind, int, bool>? admit = null)
 {
     private const long MaxQueuedBytes = 64 << 20;
     private const int BufferBytes = 16 << 10;
@@ -65,9 +69,27 @@ internal sealed class FrameConnection(Stream stream)
         while (true)
         {
             await FillAsync(header, stop);
-            var frame = Frame.ReadHeader(header);
-            await FillAsync(frame.Body, stop);
+            var frame = Frame.ReadHeader(header, out var length);
+            if (admit is null || admit(frame.Kind, length))
+            {
+                frame = frame with { Body = new byte[length] };
+                await FillAsync(frame.Body, stop);
+            }
+            else
+            {
+                await DropAsync(length, stop);
+            }
+
             receive(frame);
+        }
+    }
+
+    private async ValueTask DropAsync(int length, CancellationToken stop)
+    {
+        var piece = new byte[Math.Min(length, BufferBytes)];
+        for (var left = length; left > 0; left -= piece.Length)
+        {
+            await FillAsync(piece.AsMemory(0, Math.Min(left, piece.Length)), stop);
         }
     }
 

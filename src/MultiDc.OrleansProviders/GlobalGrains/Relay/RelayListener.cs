@@ -98,14 +98,27 @@ internal sealed partial class RelayListener(
             return;
         }
 
-        await using var admitted = new AdmittedCalls(stream, TryReserve, Release);
-        var (connection, running) = (new FrameConnection(admitted), new ConcurrentDictionary<long, CancellationTokenSource>());
+        // Those of the frame that is arriving. Zero if it has got no memory.
+        long reservedBytes = 0;
+        var (connection, running) = (new FrameConnection(stream, Admit), new ConcurrentDictionary<long, CancellationTokenSource>());
         var served = connection.RunAsync(Receive, ended.Token);
         connections[served] = true;
 
         // The caller's silo logs why a link has ended.
         await served.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         connections.TryRemove(served, out _);
+        Release(reservedBytes);
+
+        bool Admit(FrameKind kind, int bodyBytes)
+        {
+            if (kind is FrameKind.Heartbeat or FrameKind.Cancel || !TryReserve(bodyBytes + OverheadBytesOfCall))
+            {
+                return false;
+            }
+
+            reservedBytes = bodyBytes + OverheadBytesOfCall;
+            return true;
+        }
 
         void Receive(Frame frame)
         {
@@ -121,7 +134,7 @@ internal sealed partial class RelayListener(
 
         async Task AnswerAsync(Frame frame)
         {
-            var bytes = admitted.TakeReservation();
+            var bytes = Interlocked.Exchange(ref reservedBytes, 0);
             var deciding = DecideAsync(frame, isFull: bytes == 0);
             var limit = frame.TimeoutMilliseconds > OpenEndedCall.TotalMilliseconds ? OpenEndedHold : Timeout.InfiniteTimeSpan;
             await ((Task)deciding).WaitAsync(limit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -241,107 +254,4 @@ internal sealed partial class RelayListener(
 
     [LoggerMessage(EventId = 6358, Message = "The relay has not accepted a connection from {Address}: {Reason}")]
     private static partial void LogRefused(ILogger logger, LogLevel level, EndPoint? address, string reason);
-
-    /// <summary>
-    /// Reserves the memory of each call before its reader sees the header and allocates the body. A call that gets none is passed on
-    /// without its body, which is dropped as it arrives.
-    /// </summary>
-    internal sealed class AdmittedCalls(Stream inner, Func<long, bool> tryReserve, Action<long> release) : Stream
-    {
-        private const int DropBytes = 16 << 10;
-
-        private readonly byte[] header = new byte[Frame.HeaderBytes];
-        private byte[]? dropped;
-        private ReadOnlyMemory<byte> restOfHeader;
-        private int bytesToPass;
-        private int bytesToDrop;
-        private long reservedBytes;
-
-        public override bool CanRead => true;
-
-        public override bool CanSeek => false;
-
-        public override bool CanWrite => true;
-
-        public override long Length => throw new NotSupportedException();
-
-        public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
-
-        /// <summary>The bytes of the call that was just read, which the caller must release. Zero if it got none.</summary>
-        public long TakeReservation() => Interlocked.Exchange(ref reservedBytes, 0);
-
-        public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
-        {
-            if (restOfHeader.IsEmpty && bytesToPass > 0)
-            {
-                var passed = await inner.ReadAsync(buffer[..Math.Min(buffer.Length, bytesToPass)], cancellationToken);
-                bytesToPass -= passed;
-                return passed;
-            }
-
-            if (restOfHeader.IsEmpty && !await (bytesToDrop > 0 ? DropAsync(cancellationToken) : AdmitAsync(cancellationToken)))
-            {
-                return 0;
-            }
-
-            var count = Math.Min(buffer.Length, restOfHeader.Length);
-            restOfHeader[..count].CopyTo(buffer);
-            restOfHeader = restOfHeader[count..];
-            return count;
-        }
-
-        public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
-            inner.WriteAsync(buffer, cancellationToken);
-
-        public override Task FlushAsync(CancellationToken cancellationToken) => inner.FlushAsync(cancellationToken);
-
-        public override void Flush() => inner.Flush();
-
-        public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-        public override void Write(byte[] buffer, int offset, int count) => inner.Write(buffer, offset, count);
-
-        public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-        public override void SetLength(long value) => throw new NotSupportedException();
-
-        protected override void Dispose(bool disposing)
-        {
-            release(TakeReservation());
-            base.Dispose(disposing);
-        }
-
-        private async ValueTask<bool> AdmitAsync(CancellationToken cancellationToken)
-        {
-            if (await inner.ReadAtLeastAsync(header, header.Length, throwOnEndOfStream: false, cancellationToken) < header.Length)
-            {
-                return false;
-            }
-
-            var frame = Frame.ReadHeader(header, out var length);
-            if (frame.Kind is not (FrameKind.Heartbeat or FrameKind.Cancel) && tryReserve(length + OverheadBytesOfCall))
-            {
-                (reservedBytes, bytesToPass) = (length + OverheadBytesOfCall, length);
-            }
-            else
-            {
-                frame.WriteHeader(header);
-                bytesToDrop = length;
-            }
-
-            restOfHeader = header;
-            return true;
-        }
-
-        // Each piece becomes a heartbeat, so that the other silo does not seem silent meanwhile.
-        private async ValueTask<bool> DropAsync(CancellationToken cancellationToken)
-        {
-            dropped ??= new byte[DropBytes];
-            var count = await inner.ReadAsync(dropped.AsMemory(0, Math.Min(DropBytes, bytesToDrop)), cancellationToken);
-            bytesToDrop -= count;
-            new Frame(FrameKind.Heartbeat, 0, 0, []).WriteHeader(header);
-            restOfHeader = header;
-            return count > 0;
-        }
-    }
 }
