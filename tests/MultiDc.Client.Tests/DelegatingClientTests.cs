@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using MultiDc.Client.Identity;
 using MultiDc.Grains;
 using MultiDc.Routing.Links;
 
