@@ -38,7 +38,7 @@ internal sealed class Silo : ITickSource, IDisposable
 
         // Permissions are off, so nothing but their mode is read.
         var access = new AccessKeeper(Options.Create(Settings), null!, null!, Machine, NullLogger<AccessKeeper>.Instance);
-        Owners = new(new(access, null!, null!, null!, null!, null!, null!));
+        Owners = new(new(access, null!, null!, null!, null!, null!));
     }
 
     /// <summary>Its index within its datacenter.</summary>

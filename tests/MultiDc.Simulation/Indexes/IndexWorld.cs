@@ -35,7 +35,7 @@ internal sealed class IndexWorld : ShardWorld
 
         // Permissions are off, so nothing but their mode is read.
         var access = new AccessKeeper(Settings, null!, null!, Clock, NullLogger<AccessKeeper>.Instance);
-        LeaseOwners = new(new(access, null!, null!, null!, null!, null!, null!));
+        LeaseOwners = new(new(access, null!, null!, null!, null!, null!));
         View = new(Settings);
         var silos = Places.Select(static place => new RingMember($"{place}", place, 1) { Protocol = SiloProtocol.Current });
         View.Learn(new(new(1), [.. silos], []));

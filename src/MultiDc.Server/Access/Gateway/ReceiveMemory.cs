@@ -1,6 +1,7 @@
 using System.Buffers;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Options;
+using MultiDc.Client.OrleansInternals;
 using MultiDc.Routing.Certificates;
 using MultiDc.Server.Hosting;
 using MultiDc.Server.OrleansInternals;

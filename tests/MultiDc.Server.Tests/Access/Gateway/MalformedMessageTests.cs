@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Client;
+using MultiDc.Client.OrleansInternals;
 using MultiDc.Grains;
 using MultiDc.Server.Access.Gateway;
 using MultiDc.Server.Basics;
