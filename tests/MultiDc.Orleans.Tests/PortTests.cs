@@ -96,7 +96,7 @@ public sealed class PortTests(SharedSystem system)
 
         async Task RefusedAsync(GrainId? sender, GrainId? receiver)
         {
-            var before = log.Of(6380).Count();
+            var before = log.Of(6380).Length;
             using var client = await ConnectAsync();
             if (sender is { } mask)
             {
@@ -106,8 +106,8 @@ public sealed class PortTests(SharedSystem system)
             var grains = client.Services.GetRequiredService<IGrainFactory>();
             var call = grains.GetGrain<ICounterGrain>(receiver ?? CounterOf(client).GetGrainId()).AddAsync();
             call.Ignore();
-            await UntilAsync("the call ends", () => call.IsCompleted || log.Of(6380).Count() > before);
-            Assert.True(log.Of(6380).Count() > before, $"violation: a message from '{sender}' to '{receiver}' was passed on");
+            await UntilAsync("the call ends", () => call.IsCompleted || log.Of(6380).Length > before);
+            Assert.True(log.Of(6380).Length > before, $"violation: a message from '{sender}' to '{receiver}' was passed on");
             await client.StopAsync();
         }
     }
