@@ -199,7 +199,8 @@ public sealed partial class FarmTests(FarmCluster shared) : IClassFixture<FarmCl
         await RefusedAsync("write", "cache", static builder => builder.Services.AddMultiDcCache());
         await RefusedAsync("write", "{keys}", static builder => builder.Services.AddDataProtection().PersistKeysToMultiDc());
         await RefusedAsync("write", "lock", static builder => builder.Services.AddMultiDcLockProvider());
-        await RefusedAsync("write", "singleton", static builder => builder.Services.AddMultiDcSingletonService<PageExamples.Mailer>("mail"));
+        await RefusedAsync(
+            "write", "singleton", static builder => builder.Services.AddMultiDcSingletonService<PageExamples.Mailer>("mail"));
         await RefusedAsync("read", "{config}", static builder => builder.AddMultiDcConfiguration());
 
         async Task RefusedAsync(string right, string area, Action<WebApplicationBuilder> configure)

@@ -9,6 +9,7 @@ namespace MultiDc.OrleansApplications.Tests;
 /// <summary>These tests change the environment of the process, so no other test may run beside them.</summary>
 [CollectionDefinition(nameof(EnvironmentTests), DisableParallelization = true)]
 [Collection(nameof(EnvironmentTests))]
+[Trait("Tier", "quick")]
 public sealed class EnvironmentTests : IDisposable
 {
     private const string Variable = "MultiDc__Orleans__SettingsFile";
