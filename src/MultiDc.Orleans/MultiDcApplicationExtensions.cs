@@ -53,6 +53,9 @@ public static class MultiDcApplicationExtensions
         var services = builder.Services;
         var settings = AddShared(services, builder.Configuration, name, configureOptions);
         AddStateDefaults(services, settings);
+
+        // It must run before Orleans chooses an address.
+        services.Insert(0, ServiceDescriptor.Singleton<IPostConfigureOptions<EndpointOptions>, DevelopmentAddress>());
         if (!Has<IMembershipTable>(services))
         {
             builder.UseMultiDcClustering();

@@ -66,6 +66,28 @@ public sealed class RegistrationTests
         Assert.Equal(expected, OptionsOf<MultiDcGlobalGrainOptions>(host).RelayEndpoint?.ToString());
     }
 
+    [Theory]
+    [InlineData(true, "Production")]
+    [InlineData(true, "Development", InWest)]
+    [InlineData(false, "Production", InWest)]
+    [InlineData(false, "Development", "ConnectionStrings:multidc=Gateways=east=192.0.2.1:1")]
+    [InlineData(false, "Development", InWest, "Orleans:Endpoints:AdvertisedIPAddress=192.0.2.5")]
+    public void A_silo_that_uses_a_development_system_listens_only_on_loopback(bool expected, string environment, params string[] settings)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = environment });
+        builder.Configuration.AddCommandLine(settings);
+        builder.UseOrleans(static silo => silo.UseMultiDcApplication("shop"));
+
+        // In place of Orleans' own choice, which depends on the machine.
+        var ofOrleans = builder.Services.Single(static one => one.ServiceType == typeof(IPostConfigureOptions<EndpointOptions>)
+            && one.ImplementationType?.Assembly == typeof(EndpointOptions).Assembly);
+        builder.Services[builder.Services.IndexOf(ofOrleans)] = ServiceDescriptor.Singleton<IPostConfigureOptions<EndpointOptions>>(
+            new PostConfigureOptions<EndpointOptions>(null, static silo => silo.AdvertisedIPAddress ??= IPAddress.Parse("192.0.2.9")));
+        using var host = builder.Build();
+
+        Assert.Equal(expected, IPAddress.IsLoopback(OptionsOf<EndpointOptions>(host).AdvertisedIPAddress));
+    }
+
     [Fact]
     public void Named_providers_get_the_keyspace_of_the_application_and_replace_the_default_stream_provider()
     {

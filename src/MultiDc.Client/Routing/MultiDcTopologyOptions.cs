@@ -27,7 +27,7 @@ public class MultiDcTopologyOptions
     /// <summary>How the connections to the other datacenters are checked.</summary>
     public LinkOptions Links { get; init; } = new();
 
-    /// <summary>How connections are encrypted, and who may connect. Default: they are not, and everybody may.</summary>
+    /// <summary>How connections are encrypted, and who may connect. Default: no TLS, which keeps a silo on loopback addresses.</summary>
     public TlsSettings Tls { get; init; } = new();
 }
 

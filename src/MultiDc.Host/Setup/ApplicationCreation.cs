@@ -25,6 +25,11 @@ internal sealed class ApplicationCreation(ClientWork work, ApplicationLayout lay
             RequireUsable(ring, keyspace);
         }
 
+        if (grantsPermissions)
+        {
+            await RequireNoAdministratorAsync(cancellationToken).ConfigureAwait(false);
+        }
+
         // The permissions come first, because they need the greater right. A user who lacks it then changes nothing.
         foreach (var role in grantsPermissions ? layout.DescribeRoles() : [])
         {
@@ -134,6 +139,21 @@ internal sealed class ApplicationCreation(ClientWork work, ApplicationLayout lay
         }
 
         return await readable.FindReminderKeyspaceAsync(ring, layout.Name, [layout.Keyspace], cancellationToken).ConfigureAwait(false);
+    }
+
+    // The application would get that user's private key and all its rights.
+    private async Task RequireNoAdministratorAsync(CancellationToken cancellationToken)
+    {
+        var report = await AccessCommand.ReadRolesAsync(work, cancellationToken).ConfigureAwait(false);
+        if (report.Failure is { } failure)
+        {
+            throw Fail(failure);
+        }
+
+        if (report.Administrators.Intersect([layout.Name, layout.WebUser]).FirstOrDefault() is { } user)
+        {
+            throw new CommandException(ExitCode.WrongUsage, $"user '{user}' is an administrator. Give the application another name");
+        }
     }
 
     private async Task GrantAsync(AccessRole role, CancellationToken cancellationToken)

@@ -31,15 +31,25 @@ internal sealed partial class AcceptorCatchUp(LocalReplicas locals, RingView rin
     {
         hasRun = true;
         hasSucceeded = false;
+        var hasFailed = false;
         foreach (var (replica, _) in locals.Pumps)
         {
-            if (OpeningCheck.Find(ring.Ring, replica.Shard.Keyspace) is var (keyspace, own))
+            try
             {
-                await CatchUpAsync(keyspace, own, stoppingToken);
+                if (OpeningCheck.Find(ring.Ring, replica.Shard.Keyspace) is var (keyspace, own))
+                {
+                    await CatchUpAsync(keyspace, own, stoppingToken);
+                }
+            }
+            catch (AcceptorUnavailableException exception)
+            {
+                // The other keyspaces can have their majorities.
+                hasFailed = true;
+                LogFailure(exception);
             }
         }
 
-        hasSucceeded = true;
+        hasSucceeded = !hasFailed;
     }
 
     [LoggerMessage(1943, LogLevel.Warning, "An acceptor cannot catch up, so it may keep deleted values until the next attempt")]

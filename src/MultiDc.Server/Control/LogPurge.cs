@@ -12,9 +12,12 @@ namespace MultiDc.Server.Control;
 /// and nothing is written for a log that does not grow. The results that sessions keep for retries end with their entries.
 /// </summary>
 internal sealed partial class LogPurge(
-    LocalReplicas locals, ReplicaRecords records, IReplicaStore store, Periods periods, TimeProvider time, ILogger<LogPurge> logger)
-    : IBackgroundJob
+    LocalReplicas locals, ReplicaRecords records, IReplicaStore store, RingView ring, Periods periods, TimeProvider time,
+    ILogger<LogPurge> logger) : IBackgroundJob
 {
+    // A leader of release 0.6.0 would not tell the client of a closed session to open another one.
+    private const int ProtocolWithClosedSessions = 7;
+
     private Backoff pauses = new(periods.FirstPurgeCheck, periods.LongestPurgeCheck);
 
     public TimeSpan? NextPause(Periods periods) => pauses.Next();
@@ -53,7 +56,10 @@ internal sealed partial class LogPurge(
         var last = pump.Status.Last;
         var now = time.GetUtcNow();
         pump.DropAbandonedSnapshot();
-        await pump.CloseSessionsAsync(mark.Purged);
+        if (ring.Ring.Members.Any() && ring.Ring.Members.All(static silo => silo.Protocol >= ProtocolWithClosedSessions))
+        {
+            await pump.CloseSessionsAsync(mark.Purged);
+        }
 
         // After a restart, the replica may have fetched these changes again from another one.
         pump.History.EvictUpTo(new(mark.Purged.Value));

@@ -85,6 +85,21 @@ public sealed class ExposedSiloTests : IDisposable
     }
 
     [Fact]
+    public async Task An_application_cannot_have_the_name_of_an_administrator()
+    {
+        await SucceedAsync("init", "prod", $"east=127.0.0.1:{Testing.TestPorts.Next()}");
+        await using var silo = await RunningSilo.StartAsync(
+            folder.Path, "--config", folder.File("prod/east/appsettings.json"), "--set", "MultiDc:Access:Administrators:1=ops",
+            "--set", $"Silo:SiloPort={Testing.TestPorts.Next()}", "--set", "Web:Address=", "--set", "MultiDc:FoundingDelay=00:00:00");
+
+        var refused = await RealCommand.RunAsync(
+            folder.Path, ["app", "create", "ops", "--config", folder.File("prod/admin.json"), "--timeout", "60"]);
+
+        Assert.Contains("user 'ops' is an administrator", $"{refused}");
+        Assert.False(Directory.Exists(folder.File("prod/apps")));
+    }
+
+    [Fact]
     [Trait("Group", "operations")]
     public async Task Empty_datacenters_do_not_confirm_each_other_into_a_system_and_a_wiped_one_needs_no_marker()
     {

@@ -133,6 +133,7 @@ public sealed partial class ChartTests(ControlPlane plane) : IClassFixture<Contr
     [InlineData("settings.MultiDc.Access.Mode=Off,settings.MultiDc.access.mode=Report", "settings.MultiDc.Access.Mode is set twice")]
     [InlineData("settings.MultiDc.Access.Mode=false", "set settings.MultiDc.Insecure")]
     [InlineData("settings.MultiDc.tls.mode=Dial", "set settings.MultiDc.Insecure")]
+    [InlineData("settings.MultiDc.tls.mode=Dial,settings.MultiDc.Insecure=true", "needs settings.MultiDc.Access.Mode Off")]
     [InlineData("settings.MultiDc.Access.Mode=Report,settings.MultiDc.Insecure=true,consul.enabled=true", "consul.enabled needs Enforce")]
     [InlineData("settings.Silo.Postgres=Host=db;Password=hush", "settings.Silo.Postgres contains a password")]
     [InlineData("settings.MultiDc.Backup.To=s3://user:hush@backups/shop", "settings.MultiDc.Backup contains a password")]

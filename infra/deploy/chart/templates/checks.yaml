@@ -95,5 +95,8 @@
     {{- if not $isInsecure -}}
       {{- fail (printf "settings.MultiDc.%s.Mode is %s, which is not safe. To allow it, set settings.MultiDc.Insecure" $section $mode) -}}
     {{- end -}}
+    {{- if and (eq $section "Tls") (ne (dig "MultiDc" "Access" "Mode" "" $settings | toString | lower) "off") -}}
+      {{- fail (printf "settings.MultiDc.Tls.Mode is %s, which needs settings.MultiDc.Access.Mode Off" $mode) -}}
+    {{- end -}}
   {{- end -}}
 {{- end -}}

@@ -87,12 +87,14 @@ internal static class AccessCommand
         });
     }
 
+    public static Task<RoleReport> ReadRolesAsync(ClientWork work, CancellationToken cancellationToken) => RequestOf<RoleReport>(
+        work, static grain => grain.GetRolesAsync(), static reply => reply.Failure, static failure => new(failure, default, [], []),
+        isRead: true).SendAsync(work, cancellationToken);
+
     private static Command ListCommand(Surroundings surroundings) => new Command("list", "List the permissions of all users.")
         .Connected(surroundings, static _ => async (work, cancellationToken) =>
         {
-            var report = await RequestOf<RoleReport>(
-                work, static grain => grain.GetRolesAsync(), static reply => reply.Failure, static failure => new(failure, default, [], []),
-                isRead: true).SendAsync(work, cancellationToken).ConfigureAwait(false);
+            var report = await ReadRolesAsync(work, cancellationToken).ConfigureAwait(false);
             if (report.Failure is { } failure)
             {
                 throw new CommandException(CommandOutcomes.ExitCodeOf(failure), Outcomes.Describe(failure));
