@@ -26,6 +26,9 @@ internal sealed class FakeOperators : IDatacenterLinks
     /// <summary>What the silos of each datacenter tell about themselves.</summary>
     public Dictionary<DatacenterId, SiloUsage[]> Usages { get; } = [];
 
+    /// <summary>Answers that take precedence for questions with their type of reply.</summary>
+    public List<object> Replies { get; } = [];
+
     public DatacenterId Local => Datacenters[0];
 
     public IReadOnlyList<DatacenterId> Datacenters => [.. Answers.Keys];
@@ -135,8 +138,12 @@ internal sealed class FakeOperators : IDatacenterLinks
         private Task<TReply> AnswerAsync<TReply>(string question)
         {
             all.Asked.Add($"{Datacenter}: {question}");
-            return all.Silent.Contains(Datacenter)
-                ? new TaskCompletionSource<TReply>().Task : Task.FromResult((TReply)all.Answers[Datacenter]!());
+            if (all.Silent.Contains(Datacenter))
+            {
+                return new TaskCompletionSource<TReply>().Task;
+            }
+
+            return Task.FromResult((TReply)(all.Replies.Find(static reply => reply is TReply) ?? all.Answers[Datacenter]!()));
         }
     }
 }

@@ -1,7 +1,9 @@
 using System.Diagnostics.Metrics;
 using System.Net;
 using System.Net.Sockets;
+using MultiDc.Access;
 using MultiDc.CommandLine;
+using MultiDc.Grains;
 using MultiDc.Host.Doctor;
 using MultiDc.Host.Tests.Commands;
 using MultiDc.Routing;
@@ -20,6 +22,9 @@ public sealed class DoctorCommandTests : IDisposable
         var healthy = SampleFacts.Healthy;
         command = new(new() { Ring = healthy.Ring }) { Links = operators };
         command.Client.Replicas.AddRange(healthy.Replicas);
+        operators.Replies.Add(new CallerReport(AccessMode.Enforce, "admin", IsAdministrator: true, TimeSpan.FromHours(1), []));
+        operators.Replies.Add(new RoleReport(null, AccessMode.Enforce, ["admin"], []));
+        operators.Replies.Add(new TokenReport(null, []));
         foreach (var datacenter in healthy.Datacenters)
         {
             operators.Answers[datacenter.Name] = () => datacenter.Balance!;

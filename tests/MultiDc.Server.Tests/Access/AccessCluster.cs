@@ -60,7 +60,8 @@ public sealed class AccessCluster : IAsyncLifetime
     /// <summary>Logs in as a user.</summary>
     internal CertificateTickets TicketsOf(IServiceProvider provider, string user)
     {
-        var certificate = authority.Issue($"CN={user}", until: DateTimeOffset.UtcNow.AddYears(1));
+        var siloName = user.EndsWith(".dc.multidc", StringComparison.Ordinal) ? user : null;
+        var certificate = authority.Issue($"CN={user}", until: DateTimeOffset.UtcNow.AddYears(1), dnsName: siloName);
         return new(
             provider.GetRequiredService<IDatacenterLinks>(), () => new(certificate, []), TimeProvider.System,
             provider.GetRequiredService<ILogger<CertificateTickets>>());

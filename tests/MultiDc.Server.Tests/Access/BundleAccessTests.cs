@@ -49,7 +49,7 @@ public sealed class BundleAccessTests(AccessCluster shared)
                     write,
                     write with { SessionProof = null },
                     write with { Operation = new RevokeLeaseOperation("eu/{b}"u8.ToArray(), foreign) },
-                    write with { Operation = Put("eu/{b}" + new string('x', 100_000)) },
+                    write with { Operation = Put("eu/{b}" + new string('x', KeyLimits.MaxKeyBytes)) },
                 ];
                 var bundle = new Bundle([new(key, writes, null), new(key, null, [Read("us/{b}"), Read("eu/{b}")])]);
                 var answers = await SendAsync(grain, bundle with { Ticket = ticket });

@@ -68,7 +68,8 @@ public sealed class StartingSiloTests
     {
         var settings = cluster.SettingsFor("dc1", await cluster.AddUserAsync(user, "default", "default/clients/"));
         var builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(new());
-        builder.Configuration.AddConfiguration(settings);
+        builder.Configuration.AddConfiguration(settings)
+            .AddInMemoryCollection([new("Orleans:ClusterId", settings["MultiDc:Datacenters:0:OrleansClusterId"])]);
         var gateway = IPEndPoint.Parse(settings["MultiDc:Datacenters:0:Gateways:0"]!);
         builder.UseOrleansClient(client => client.UseStaticClustering(gateway).UseMultiDc());
         var host = builder.Build();
