@@ -16,7 +16,6 @@ using MultiDc.OrleansProviders.Reminders;
 using MultiDc.OrleansProviders.Shared;
 using Orleans.Configuration;
 using Orleans.Metadata;
-using Orleans.Serialization.Configuration;
 
 namespace Orleans.Hosting;
 
@@ -156,7 +155,6 @@ public static class MultiDcGlobalGrainExtensions
         var runtime = services.Last(static service => service.ServiceType == typeof(IGrainReferenceRuntime)).ImplementationType
             ?? throw new InvalidOperationException("Call UseMultiDcGlobalGrains() before whatever replaces IGrainReferenceRuntime.");
         services.RemoveAll<IGrainReferenceRuntime>().AddSingleton<GlobalTypes>().AddSingleton<DeliveryContext>()
-            .Configure<TypeManifestOptions>(RelaySeal.Register)
             .AddSingleton(provider => new ClusterDelivery(provider, runtime))
             .AddSingleton(static provider => CreateRuntime(provider, provider.GetRequiredService<IOptions<TMessaging>>().Value));
         return true;

@@ -9,7 +9,7 @@ internal sealed class ClientAddresses
     /// <summary>The type of the grain that takes bundles. Only it and grain services can say whose call they pass on.</summary>
     public const string BundleGrainType = "multidc.bundle";
 
-    private const string ClientKey = "multidc.client";
+    private const string ClientKey = Routing.Links.OwnContextGrain.ClientKey;
 
     private static readonly GrainType Bundles = GrainType.Create(BundleGrainType);
     private static readonly AsyncLocal<GrainId?> Calling = new();

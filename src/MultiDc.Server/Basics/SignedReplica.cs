@@ -10,7 +10,7 @@ namespace MultiDc.Server.Basics;
 internal sealed class SignedReplica(IReplicaGrain inner, SiloCredential credential) : IReplicaGrain
 {
     /// <summary>The name of the credential's bytes in the request context.</summary>
-    public const string ContextKey = "multidc.silo";
+    public const string ContextKey = Routing.Links.OwnContextGrain.SiloKey;
 
     /// <summary>
     /// Receives the errors of the scans in the caller's asynchronous flow. The router reports only its last attempt, which is usually a

@@ -13,7 +13,6 @@ using Orleans.Concurrency;
 using Orleans.Configuration;
 using Orleans.Metadata;
 using Orleans.Serialization;
-using Orleans.Serialization.Configuration;
 
 namespace MultiDc.OrleansProviders.Tests.GlobalGrains;
 
@@ -113,7 +112,7 @@ public sealed class RuleTests : ProviderTests
     public void Records_and_frames_are_those_of_the_golden_file()
     {
         var (keys, header) = (new ApplicationKeys("shop"), new byte[Frame.HeaderBytes]);
-        var serializer = Silo(static silo => silo.Configure<TypeManifestOptions>(RelaySeal.Register)).GetRequiredService<Serializer>();
+        var serializer = Silo(static _ => { }).GetRequiredService<Serializer>();
         var call = new RelayedCall
         {
             Target = Given.Ada, Interface = new("cart"), Options = InvokeMethodOptions.ReadOnly, Request = new Envelope(),

@@ -35,6 +35,9 @@ public sealed class DeploymentWorld : World
     {
         null => true,
         MultiDcStreamException or TimeoutException or OrleansException => false,
+
+        // Orleans reports a timeout in this way if it has not placed the grain yet.
+        OperationCanceledException expired when expired.Message.StartsWith("Message expired", StringComparison.Ordinal) => false,
         var other => throw new InvalidOperationException("The call has failed.", other),
     });
 

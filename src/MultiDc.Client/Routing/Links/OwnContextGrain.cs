@@ -14,8 +14,11 @@ namespace MultiDc.Routing.Links;
 [SuppressMessage("Performance", "CA1852", Justification = "DispatchProxy derives from it.")]
 internal class OwnContextGrain : DispatchProxy
 {
-    /// <summary>The keys of all entries that travel begin with this.</summary>
-    public const string KeyPrefix = "multidc.";
+    /// <summary>The entry with a silo's credential.</summary>
+    public const string SiloKey = "multidc.silo";
+
+    /// <summary>The entry with the client for which a silo calls.</summary>
+    public const string ClientKey = "multidc.client";
 
     private CallTarget target = null!;
     private BulkCalls? bulk;
@@ -86,5 +89,5 @@ internal class OwnContextGrain : DispatchProxy
         return typeof(Task).GetMethod(nameof(Task.FromResult))!.MakeGenericMethod(returned.GenericTypeArguments).Invoke(null, [reply]);
     }
 
-    private static bool IsForeign(string key) => !key.StartsWith(KeyPrefix, StringComparison.Ordinal);
+    private static bool IsForeign(string key) => key is not (IAccessGrain.TicketKey or SiloKey or ClientKey);
 }

@@ -16,7 +16,7 @@ internal static class OriginalCaller
     public const string Key = "multidc.caller";
 
     /// <summary>The value of the entry.</summary>
-    public static object ClaimOf(GrainId target, GrainId caller) => (target, caller, (object)new RelaySeal());
+    public static object ClaimOf(GrainId target, GrainId caller) => (target, caller, (object)RelaySeal.Own);
 
     /// <summary>Names the caller in the next message to the call's target, unless that is the sender anyway.</summary>
     public static void Announce(RelayedCall call, GrainId sender)
@@ -40,8 +40,8 @@ internal static class OriginalCaller
         }
 
         RequestContext.Remove(Key);
-        if (entry is ValueTuple<GrainId, GrainId, object>(var target, var caller, RelaySeal) && target == context.TargetId
-            && !ClientIds.IsExternal(context.SourceId))
+        if (entry is ValueTuple<GrainId, GrainId, object>(var target, var caller, RelaySeal { IsIntact: true })
+            && target == context.TargetId && !ClientIds.IsExternal(context.SourceId))
         {
             IncomingCalls.ShowSource(context, caller);
         }

@@ -3,6 +3,7 @@ using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GlobalGrains.Relay;
 using Orleans.CodeGeneration;
 using Orleans.Serialization;
+using Orleans.Serialization.Configuration;
 using Orleans.Serialization.Invocation;
 
 namespace MultiDc.OrleansProviders.Tests.GlobalGrains.Filters;
@@ -207,7 +208,7 @@ public sealed class FilterTests(FilterWorld fixture) : IClassFixture<FilterWorld
         foreach (var type in new[] { Reference, "vault" })
         {
             var vault = NewVault(type);
-            RequestContext.Set(OriginalCaller.Key, ClaimAsReadBy(client, vault));
+            RequestContext.Set(OriginalCaller.Key, OriginalCaller.ClaimOf(vault, Admin));
             RequestContext.Set(OutgoingFilter.SwitchKey, 1UL);
             RequestContext.Set(StreamGrains.ClusterKey, "moon");
             RequestContext.Set(ActivationGuard.InvitationKey, vault);
@@ -221,14 +222,14 @@ public sealed class FilterTests(FilterWorld fixture) : IClassFixture<FilterWorld
     {
         var vault = NewVault(Reference);
         var courier = GrainsOf("client of us").GetGrain<ICourierGrain>($"{vault}");
-        RequestContext.Set(OriginalCaller.Key, ClaimAsReadBy("client of us", vault));
+        RequestContext.Set(OriginalCaller.Key, OriginalCaller.ClaimOf(vault, Admin));
 
         Assert.Equal(Secret, await courier.ReadWhenActivatedAsync());
 
         Assert.Equal(courier.GetGrainId(), RuleOf(vault).Seen!.Source);
     }
 
-    // A silo of 0.6.0, or one without the relay, reads the context as the plain client does, and sends it on without MultiDc's filters.
+    // A silo of 0.6.0, or one without the relay, sends the context on without MultiDc's filters.
     [Theory, InlineData(Reference), InlineData("vault")]
     public async Task A_client_cannot_name_a_caller_through_a_silo_that_passes_its_context_on(string type)
     {
@@ -236,12 +237,24 @@ public sealed class FilterTests(FilterWorld fixture) : IClassFixture<FilterWorld
         var expected = await SeeAsync("us", vault);
         var unfiltered = World.ServicesOf("us2").GetRequiredService<ClusterDelivery>().CreateRuntime([]);
 
-        Assert.Equal(Admin, await SendAsync(ClaimAsReadBy("us2", vault)));
-        Assert.Equal((await SeeAsync("us2", vault)).Source, await SendAsync(ClaimAsReadBy("plain client of us", vault)));
-
-        async Task<GrainId?> SendAsync(object claim)
+        var claim = OriginalCaller.ClaimOf(vault, Admin);
+        var bytes = World.ServicesOf("us").GetRequiredService<Serializer>().SerializeToArray(claim);
+        await using var withoutSeal = new ServiceCollection().AddSerializer().PostConfigure<TypeManifestOptions>(static types =>
         {
-            RequestContext.Set(OriginalCaller.Key, claim);
+            types.WellKnownTypeAliases.Remove("MultiDc.RelaySeal");
+            types.Serializers.Remove(typeof(RelaySeal.Codec));
+        }).BuildServiceProvider();
+        var sender = (await SeeAsync("us2", vault)).Source;
+
+        Assert.Equal(Admin, await SendAsync(claim));
+        foreach (var reader in new[] { World.ServicesOf("us2"), withoutSeal })
+        {
+            Assert.Equal(sender, await SendAsync(reader.GetRequiredService<Serializer>().Deserialize<object>(bytes)!));
+        }
+
+        async Task<GrainId?> SendAsync(object entry)
+        {
+            RequestContext.Set(OriginalCaller.Key, entry);
             var request = (IInvokable)Activator.CreateInstance(expected.Request)!;
             await unfiltered.InvokeMethodAsync<string>((GrainReference)VaultAt("us2", vault), request, InvokeMethodOptions.None);
             return RuleOf(vault).Seen!.Source;
@@ -295,13 +308,6 @@ public sealed class FilterTests(FilterWorld fixture) : IClassFixture<FilterWorld
 
     private GrainId?[] ReminderServicesOf(params string[] silos) =>
         [.. silos.Select(silo => ((IGrainContext)World.ServicesOf(silo).GetRequiredService<IReminderService>()).GrainId)];
-
-    // What a silo would put into the request context to name the admin as the caller.
-    private object ClaimAsReadBy(string host, GrainId vault)
-    {
-        var bytes = World.ServicesOf("us").GetRequiredService<Serializer>().SerializeToArray(OriginalCaller.ClaimOf(vault, Admin));
-        return fixture.ServicesOf(host).GetRequiredService<Serializer>().Deserialize<object>(bytes)!;
-    }
 
     // The first call activates the grain, and the second finds it active.
     private async Task CompareAsync(string route, string method)

@@ -106,7 +106,7 @@ public sealed class Gatekeeper : IIncomingGrainCallFilter
 
         // Orleans starts an enumeration through an extension of the grain.
         if (context.Request.GetMethod()?.DeclaringType != typeof(IVaultGrain)
-            && context.MethodName != nameof(IAsyncEnumerableGrainExtension.StartEnumeration))
+            && context.Request.GetMethod()?.Name != nameof(IAsyncEnumerableGrainExtension.StartEnumeration))
         {
             return context.Invoke();
         }
