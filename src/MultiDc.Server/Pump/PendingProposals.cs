@@ -19,6 +19,7 @@ internal sealed class PendingProposals(TimeProvider time, SiloLoad? load)
     private readonly Dictionary<Guid, ProposeRequest> openings = [];
     private Term writesTerm;
     private long writeBytes;
+    private long smallWriteBytes;
     private WriteWindow window = new();
 
     public int Count => byIndex.Count;
@@ -27,7 +28,12 @@ internal sealed class PendingProposals(TimeProvider time, SiloLoad? load)
     public TimeSpan TypicalCommit => window.Typical;
 
     /// <summary>False if a further write would wait too long behind the open ones.</summary>
-    public bool HasRoomIn(Term term) => term != writesTerm || window.HasRoom(writeBytes);
+    public bool HasRoomFor(ProposeRequest request, Term term)
+    {
+        // Large writes that keep the window full would otherwise take every place that becomes free.
+        var hasOwnShare = IsSmall(request) && smallWriteBytes < WriteWindow.AlwaysAllowedBytes;
+        return term != writesTerm || hasOwnShare || window.HasRoom(writeBytes);
+    }
 
     /// <summary>Attaches a retry to the open proposal of the same write or session opening. False if this term has none.</summary>
     public bool TryJoin(ProposeRequest retry, Term term)
@@ -66,10 +72,10 @@ internal sealed class PendingProposals(TimeProvider time, SiloLoad? load)
         {
             if (writes.Remove(write, out var earlier))
             {
-                writeBytes -= WriteWindow.SizeOf(earlier.Request.WaitingBytes);
+                CountBytes(earlier.Request, -1);
             }
 
-            writeBytes += WriteWindow.SizeOf(request.WaitingBytes);
+            CountBytes(request, +1);
             writes.Add(write, (request, time.GetTimestamp(), writeBytes));
         }
         else if (request.OpeningId is { } opening)
@@ -84,7 +90,7 @@ internal sealed class PendingProposals(TimeProvider time, SiloLoad? load)
         {
             if (request.Write is { } write && request.ProposedAs!.Value.Term == writesTerm && writes.Remove(write, out var open))
             {
-                writeBytes -= WriteWindow.SizeOf(open.Request.WaitingBytes);
+                CountBytes(open.Request, -1);
                 var took = time.GetElapsedTime(open.ProposedAt);
                 window.Note(took, open.BytesInProgress);
                 load?.NoteCommit(took, open.BytesInProgress);
@@ -134,6 +140,15 @@ internal sealed class PendingProposals(TimeProvider time, SiloLoad? load)
         ForgetRetryTargets();
     }
 
+    private static bool IsSmall(ProposeRequest request) => request.WaitingBytes <= SiloLoad.SmallWriteBytes;
+
+    private void CountBytes(ProposeRequest request, int sign)
+    {
+        var bytes = sign * WriteWindow.SizeOf(request.WaitingBytes);
+        writeBytes += bytes;
+        smallWriteBytes += IsSmall(request) ? bytes : 0;
+    }
+
     private ProposeRequest? FindOriginal(ProposeRequest retry)
     {
         if (retry.Write is { } write)
@@ -155,6 +170,7 @@ internal sealed class PendingProposals(TimeProvider time, SiloLoad? load)
     {
         writes.Clear();
         writeBytes = 0;
+        smallWriteBytes = 0;
         openings.Clear();
     }
 

@@ -68,7 +68,7 @@ internal sealed partial class PumpLoop
             return Overloaded($"the fate of {proposals.Count} writes is open");
         }
 
-        if (request is { Write: not null, HasPriority: false, EndsTransaction: false } && !proposals.HasRoomIn(Node.Term))
+        if (request is { Write: not null, HasPriority: false, EndsTransaction: false } && !proposals.HasRoomFor(request, Node.Term))
         {
             return Overloaded($"writes arrive faster than the disks and links carry them, and take {TypicalCommit.TotalMilliseconds:0} ms");
         }

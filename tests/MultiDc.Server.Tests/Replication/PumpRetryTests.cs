@@ -102,6 +102,25 @@ public sealed class PumpRetryTests : IDisposable
         Assert.IsType<Applied>(PumpGroup.Done(urgent).Result);
     }
 
+    [Fact]
+    public void Small_writes_have_a_bounded_share_beside_large_ones_that_fill_the_window()
+    {
+        var others = Enumerable.Range(0, 40).Select(_ => group.OpenSession(leader)).ToArray();
+        var large = new string('x', 40_000);
+        HoldCommits();
+        _ = Send(Writes.Put(session, 1, "k", large));
+        leader.Time.Advance(TimeSpan.FromSeconds(4));
+        ReleaseCommits();
+
+        HoldCommits();
+        _ = Send(Writes.Put(session, 2, "k", large));
+        var small = others.Select(other => Send(Writes.Put(other, 1, "k", new string('x', 900)))).ToArray();
+        ReleaseCommits();
+
+        Assert.IsType<Applied>(PumpGroup.Done(small[0]).Result);
+        Assert.Equal(RejectionReason.Overloaded, Assert.IsType<Rejected>(PumpGroup.Done(small[^1]).Result).Reason);
+    }
+
     private void HoldCommits() => group.Network.Rule = static parcel => parcel.Message is AppendAccepted ? Fate.Drop : Fate.Deliver;
 
     private void ReleaseCommits()

@@ -12,8 +12,9 @@ internal sealed class WriteWindow(Func<TimeSpan>? findTarget = null)
     /// <summary>Less than half of the default timeout, because a write can spend the other half in the client's queue.</summary>
     public static readonly TimeSpan LongestTarget = TimeSpan.FromSeconds(3);
 
-    // So little data is not the cause of a delay, and limiting it would only make a slow disk's flushes smaller.
-    private const double AlwaysAllowedBytes = 32 * 1024;
+    /// <summary>So little data is not the cause of a delay, and limiting it would only make a slow disk's flushes smaller.</summary>
+    public const double AlwaysAllowedBytes = 32 * 1024;
+
     private const int OverheadBytes = 256;
     private const double Smoothing = 0.25;
     private static readonly TimeSpan Prompt = LongestTarget / 10;
