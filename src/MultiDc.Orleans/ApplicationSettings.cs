@@ -50,7 +50,7 @@ internal sealed record ApplicationSettings(ApplicationLayout Layout, MultiDcAppl
         {
             var remedy = string.IsNullOrEmpty(Options.SettingsFile)
                 ? "Its keys begin with this name, so use the same one in both places"
-                : $"Check that {Section}:SettingsFile is the file that '{Layout.CreateCommand}' has written";
+                : $"Check that {Section}:SettingsFile is the file that 'multidc app create {Layout.Name}' has written";
             return $"the application is named '{Layout.Name}' here, but '{configured}' in the setting MultiDc:Application. {remedy}";
         }
 

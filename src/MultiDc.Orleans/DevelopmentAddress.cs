@@ -14,6 +14,9 @@ namespace MultiDc.OrleansApplications;
 internal sealed class DevelopmentAddress(IServiceProvider services, IConfiguration configuration, IHostEnvironment environment)
     : IPostConfigureOptions<EndpointOptions>
 {
+    // A development system has Orleans' default gateway port on this address. Clients find this one in the membership table.
+    private const int GatewayPort = 31111;
+
     public void PostConfigure(string? name, EndpointOptions options)
     {
         var hasAddress = options.AdvertisedIPAddress is not null || options.SiloListeningEndpoint is not null
@@ -21,9 +24,15 @@ internal sealed class DevelopmentAddress(IServiceProvider services, IConfigurati
 
         // Elsewhere, a loopback gateway can be a proxy, and the application's silos can be on several machines.
         var isDevelopment = environment.IsDevelopment() || !LocalDatacenter.IsSystemNamed(configuration);
-        if (!hasAddress && isDevelopment && LocalDatacenter.GatewaysOf(services.GetMultiDcClient()).All(LocalDatacenter.IsLoopback))
+        if (hasAddress || !isDevelopment || !LocalDatacenter.GatewaysOf(services.GetMultiDcClient()).All(LocalDatacenter.IsLoopback))
         {
-            options.AdvertisedIPAddress = IPAddress.Loopback;
+            return;
+        }
+
+        options.AdvertisedIPAddress = IPAddress.Loopback;
+        if (options.GatewayPort == EndpointOptions.DEFAULT_GATEWAY_PORT)
+        {
+            options.GatewayPort = GatewayPort;
         }
     }
 }

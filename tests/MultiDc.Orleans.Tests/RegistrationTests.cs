@@ -85,7 +85,9 @@ public sealed class RegistrationTests
             new PostConfigureOptions<EndpointOptions>(null, static silo => silo.AdvertisedIPAddress ??= IPAddress.Parse("192.0.2.9")));
         using var host = builder.Build();
 
-        Assert.Equal(expected, IPAddress.IsLoopback(OptionsOf<EndpointOptions>(host).AdvertisedIPAddress));
+        var endpoints = OptionsOf<EndpointOptions>(host);
+        Assert.Equal(expected, IPAddress.IsLoopback(endpoints.AdvertisedIPAddress));
+        Assert.Equal(expected ? 31111 : 30000, endpoints.GatewayPort);
     }
 
     [Fact]

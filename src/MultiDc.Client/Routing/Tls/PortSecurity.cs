@@ -80,8 +80,9 @@ internal sealed class PortSecurity(
             }
             catch (TlsException exception)
             {
-                // The other end has refused this silo. That is logged here, and is no error of the connection.
-                report.Refused(new(port, address, CertificateFault.Other, handshake.Subject), exception.Message);
+                // One end has refused the other. That is logged here, and is no error of the connection.
+                var refusal = new Refusal(port, address, CertificateFault.Other, handshake.Subject) { Reason = exception.Message };
+                report.Refused(refusal, exception.Message);
             }
         }).ConfigureAwait(false);
         if (!handshake.IsDone)

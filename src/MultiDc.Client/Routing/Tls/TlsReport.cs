@@ -13,6 +13,9 @@ internal readonly record struct Refusal(SiloPort Port, IPAddress Address, Certif
 {
     /// <summary>Stands for the certificate of those who do not use TLS at all.</summary>
     public const string Plain = "plain";
+
+    /// <summary>Tells reasons of the same kind apart, so that a passing one does not hide a lasting one.</summary>
+    public string Reason { get; init; } = "";
 }
 
 /// <summary>Counts and logs refused connections. Strangers can cause them, so only a limited number is logged.</summary>
