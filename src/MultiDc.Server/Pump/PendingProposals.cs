@@ -140,7 +140,8 @@ internal sealed class PendingProposals(TimeProvider time, SiloLoad? load)
         ForgetRetryTargets();
     }
 
-    private static bool IsSmall(ProposeRequest request) => request.WaitingBytes <= SiloLoad.SmallWriteBytes;
+    // Several such writes fit into their share at once.
+    private static bool IsSmall(ProposeRequest request) => request.WaitingBytes <= WriteWindow.AlwaysAllowedBytes / 8;
 
     private void CountBytes(ProposeRequest request, int sign)
     {

@@ -16,14 +16,12 @@ internal sealed class SiloLoad(Func<StoreLoad> measure, TimeProvider time)
     /// <summary>Priority does not count for a larger write while writers are slowed.</summary>
     public const int VitalWriteBytes = 64 * 1024;
 
-    /// <summary>Writes up to this size keep a share of their own while writers are slowed.</summary>
-    public const int SmallWriteBytes = 1024;
-
     private const int BusyBytesPerSecond = 1024 * 1024;
     private const int BusyBurstBytes = 2 * BusyBytesPerSecond;
     private const int BulkEntryBytes = 16 * 1024;
     private const int BulkWeight = 8;
     private const double BusySecondsPerByte = 4.0 / BusyBytesPerSecond;
+    private const int SmallWriteBytes = 1024;
     private const double MostBytesPerSecond = 64 * 1024 * 1024;
     private const double LeastBytesPerSecond = 256 * 1024;
     private const int BacklogBytes = 64 * 1024;

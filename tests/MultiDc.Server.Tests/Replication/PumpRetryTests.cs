@@ -114,7 +114,7 @@ public sealed class PumpRetryTests : IDisposable
 
         HoldCommits();
         _ = Send(Writes.Put(session, 2, "k", large));
-        var small = others.Select(other => Send(Writes.Put(other, 1, "k", new string('x', 900)))).ToArray();
+        var small = others.Select(other => Send(Writes.Put(other, 1, "k", new string('x', 2_000)))).ToArray();
         ReleaseCommits();
 
         Assert.IsType<Applied>(PumpGroup.Done(small[0]).Result);

@@ -157,11 +157,14 @@ public sealed partial class ChartTests
     public async Task Manifests_of_the_previous_chart_are_updated_with_its_values_and_namespace_permissions()
     {
         const string Space = "previous-rendered";
+
+        // The manual's values ask for the policy, which needs cluster-wide permissions.
+        const string Values = $"{SixSilos},admissionPolicy=false";
         await CreateNamespaceOfEditorAsync(Space);
         foreach (var chart in new[] { await PreviousChartAsync(), ControlPlane.ChartFolder })
         {
             var rendered = await plane.RunAsync(
-                "helm", "template", "multidc", chart, "-n", Space, "-f", plane.ZoneValues, "--set", SixSilos, "--skip-tests");
+                "helm", "template", "multidc", chart, "-n", Space, "-f", plane.ZoneValues, "--set", Values, "--skip-tests");
             (await KubectlAsync("apply", Space, [rendered], "--as=editor")).EnsureSuccess();
         }
 
