@@ -1,7 +1,6 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.Extensions.Logging;
 using MultiDc.Routing.Certificates;
 using Orleans.Connections.Security;
@@ -59,8 +58,6 @@ internal sealed class Handshake(CertificateSet certificates, CertificateUsage ot
             OnAuthenticateAsServer = (_, each) => Configure((SslServerAuthenticationOptions)each.SslServerAuthenticationOptions),
             OnAuthenticateAsClient = (_, each) => Configure((SslClientAuthenticationOptions)each.SslClientAuthenticationOptions),
         };
-
-        connection.Features.Set<IMemoryPoolFeature>(RecordBuffers.Instance);
 
         // A pipeline for this connection alone: the next one may have other certificates.
         var pipeline = new ConnectionBuilder(this);
