@@ -1,5 +1,6 @@
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
+using Orleans.Configuration;
 
 namespace MultiDc.OrleansProviders.Tests.GlobalGrains;
 
@@ -24,14 +25,26 @@ public sealed class BusySwitchTests(World world) : StoppingSiloTests(world)
     [Fact]
     public async Task A_method_that_was_cut_off_is_reported_until_the_next_switch()
     {
-        var call = Record.ExceptionAsync(() => Tally("us").WaitAsync(default));
-        await UntilNotedAsync("waits");
-        await World.Orders.TurnOffAsync(["tally"], default);
-        var afterFirstSwitch = await WarningsAsync();
-        await World.Orders.TurnOnAsync(["us"], default);
-        Assert.NotNull(await call);
-        Assert.Contains("'tally' did not finish", afterFirstSwitch);
-        Assert.DoesNotContain("did not finish", await WarningsAsync());
+        var limit = TimeSpan.FromSeconds(5);
+        await World.StartAsync("moon", configure: silo => silo
+            .Configure<GrainCollectionOptions>(options => options.DeactivationTimeout = limit)
+            .Configure<SiloMessagingOptions>(options => options.ResponseTimeout = limit));
+        try
+        {
+            await World.SettleAsync();
+            var call = Record.ExceptionAsync(() => Tally("us", $"moon/{Key}").WaitAsync(default));
+            await World.UntilAsync(() => World.Notes[$"moon/{Key}", "waits"] == 1);
+            await World.Orders.TurnOffAsync(["tally"], default);
+            var afterFirstSwitch = await WarningsAsync();
+            await World.Orders.TurnOnAsync(["us"], default);
+            Assert.NotNull(await call);
+            Assert.Contains("'tally' did not finish", afterFirstSwitch);
+            Assert.DoesNotContain("did not finish", await WarningsAsync());
+        }
+        finally
+        {
+            await World.StopAsync("moon");
+        }
     }
 
     private async Task<string> WarningsAsync() => string.Join('\n', DeployedClasses.FindAllWarnings(await World.Orders.ReadAsync(default)));

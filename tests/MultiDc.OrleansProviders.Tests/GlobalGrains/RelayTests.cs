@@ -1,11 +1,13 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
+using System.Net;
 using Microsoft.Extensions.Options;
 using MultiDc.OrleansProviders.GlobalGrains;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GlobalGrains.Relay;
 using MultiDc.OrleansProviders.OrleansInternals;
 using MultiDc.OrleansProviders.Tests.SharedState;
+using Orleans.Configuration;
 using Orleans.Serialization.Invocation;
 using Orleans.Transactions;
 
@@ -50,7 +52,7 @@ public sealed class RelayTests(World world) : WorldTests(world)
         ActivitySource.AddActivityListener(listener);
         RequestContext.Set("user", "ada");
         Assert.Equal(("ada", $"{trace.TraceId}"), await Tally(caller).ContextAsync());
-        Assert.Equal(caller == "client" ? 0 : 1, World.Notes[Key, "relay"]);
+        Assert.Equal(1, World.Notes[Key, "relay"]);
         await Tally(caller).EchoAsync(Key);
         Assert.Equal((1, 1), (World.Notes[Key, "leaves"], World.Notes[Key, "arrives"]));
     }
@@ -85,6 +87,7 @@ public sealed class RelayTests(World world) : WorldTests(world)
         Assert.Equal("here", await Tally(caller).TellAsync(reference));
         Assert.Equal("here", await Tally(caller).TellAsync(reference));
         await UntilNotedAsync("told", 2);
+        Assert.All(["us", "eu", "eu2", "asia"], silo => Assert.DoesNotContain($"{reference.GetGrainId()}", World[silo].Log.Warnings()));
         GC.KeepAlive(observer);
     }
 
@@ -139,6 +142,42 @@ public sealed class RelayTests(World world) : WorldTests(world)
         await Task.Delay(2500);
         await Task.WhenAll(busy, Tally("us").GoOnAsync());
         Assert.Equal(1, await Tally("us").GetAsync());
+    }
+
+    [Theory, MemberData(nameof(Callers))]
+    public async Task A_one_way_call_follows_a_grain_that_moves_after_the_response_timeout(string caller)
+    {
+        var busy = Tally("us").WaitAsync(default);
+        await UntilNotedAsync("waits");
+        await Tally(caller).AddOneWayInHasteAsync();
+        await Task.Delay(3500);
+        var ownership = Service<GlobalActivations>("us").Find(GrainId.Create("tally", Key))!;
+        var draining = World.Orders.DrainAsync("us", default);
+        await World.UntilAsync(() => !ownership.TakesCalls);
+        World.Notes.GateOf(Key).SetResult();
+        await Task.WhenAll(busy, draining);
+        await World.Orders.OpenAsync("us", default);
+        await World.UntilAsync(async () => await Tally("us").GetAsync() == 1);
+    }
+
+    [Fact]
+    public async Task A_relay_that_listens_on_all_IPv6_addresses_accepts_IPv4()
+    {
+        await World.StartAsync("moon", configure: static silo => silo.Services.PostConfigure<EndpointOptions>(
+            static options => options.SiloListeningEndpoint = new(IPAddress.IPv6Any, options.SiloPort)));
+        try
+        {
+            await World.SettleAsync();
+            var record = Service<LocalSilo>("moon").Lease!.Record;
+            Assert.StartsWith("127.0.0.1:", record.Relay);
+            Assert.True(await ConnectsAsync(new(record, Service<RelayIdentity>("eu"), static _ => true)));
+            var overIPv6 = record with { Relay = record.Relay.Replace("127.0.0.1", "[::1]") };
+            Assert.True(await ConnectsAsync(new(overIPv6, Service<RelayIdentity>("eu"), static _ => true)));
+        }
+        finally
+        {
+            await World.StopAsync("moon");
+        }
     }
 
     [Theory, InlineData("us"), InlineData("eu"), InlineData("client")]
@@ -249,15 +288,6 @@ public sealed class RelayTests(World world) : WorldTests(world)
         Assert.True(await ConnectsAsync(new(peer, Service<RelayIdentity>("eu"), static _ => true)));
         Assert.False(await ConnectsAsync(new(peer, stranger, static _ => true)));
         Assert.False(await ConnectsAsync(new(peer with { Certificate = stranger.Hash }, Service<RelayIdentity>("eu"), static _ => true)));
-
-        static async Task<bool> ConnectsAsync(RelayLink link)
-        {
-            using var stop = new CancellationTokenSource();
-            var running = link.RunAsync(stop.Token);
-            await link.Opened;
-            await Task.WhenAll(stop.CancelAsync(), running);
-            return link.HasConnected;
-        }
     }
 
     [Fact]
@@ -314,6 +344,15 @@ public sealed class RelayTests(World world) : WorldTests(world)
     public async Task A_global_grain_cannot_subscribe_to_a_stream() => Assert.Matches(
         $@"tally/{Key} cannot consume.*\[ClusterGrain\]",
         (await Assert.ThrowsAsync<NotSupportedException>(Tally("asia").SubscribeAsync)).Message);
+
+    private static async Task<bool> ConnectsAsync(RelayLink link)
+    {
+        using var stop = new CancellationTokenSource();
+        var running = link.RunAsync(stop.Token);
+        await link.Opened;
+        await Task.WhenAll(stop.CancelAsync(), running);
+        return link.HasConnected;
+    }
 
     private sealed class Observer(Action told) : ITallyObserver
     {

@@ -8,9 +8,9 @@ public sealed class RollingDeploymentTests(ITestOutputHelper output)
 {
     private const int Rounds = 4;
 
-    // Failures and lost ticks depend on timing, so they are only reported. The shutdown tests check their known causes.
+    // Aborted transactions, lost ticks and the failures of plain Orleans depend on timing, so they are only reported.
     [Fact]
-    public async Task A_rolling_deployment_repeats_no_call_and_loses_no_write_with_or_without_global_grains()
+    public async Task A_rolling_deployment_fails_no_call_to_a_global_grain_and_repeats_no_call_to_any_grain()
     {
         Assert.True(TestProcess.IsOnPath("redis-server"), "This test needs redis-server on the PATH.");
         var port = AppHost.FreePort();
@@ -22,8 +22,23 @@ public sealed class RollingDeploymentTests(ITestOutputHelper output)
         {
             var isGlobal = number % 2 == 0;
             await using var trial = new Trial(isGlobal, port, Log);
-            Log($"{(isGlobal ? "Global grains" : "Plain Orleans")}: {await Task.Run(trial.RunAsync)}");
+            var result = await Task.Run(trial.RunAsync);
+            Log($"{(isGlobal ? "Global grains" : "Plain Orleans")}: {result}");
+            if (isGlobal)
+            {
+                Assert.Equal(0, result.FailedCalls);
+            }
         }
+    }
+
+    // Each client is then told to avoid all of its gateways within a few seconds.
+    [Fact]
+    public async Task No_call_fails_when_the_silos_of_a_cluster_restart_one_right_after_the_other()
+    {
+        await using var trial = new Trial(isGlobal: true, redisPort: 0, Log) { Order = ["eu1", "eu2", "eu1", "us1", "us2", "us1"] };
+        var result = await Task.Run(trial.RunAsync);
+        Log($"{result}");
+        Assert.Equal(0, result.FailedCalls);
     }
 
     private void Log(string line) => output.WriteLine($"{DateTime.UtcNow:HH:mm:ss.f} {line}");

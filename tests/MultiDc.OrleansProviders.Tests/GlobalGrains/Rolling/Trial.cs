@@ -13,7 +13,8 @@ internal sealed record TrialResult(
 
 /// <summary>
 /// Replaces each silo of two clusters under load, with Orleans' default messaging settings. Without global grains, the clusters are two
-/// separate applications with their reminders in Redis. Membership and grain state are always in MultiDc in memory.
+/// separate applications with their reminders in Redis. Membership and grain state are always in MultiDc in memory. A silo keeps its
+/// gateway's port, as it does on its own machine.
 /// </summary>
 internal sealed class Trial(bool isGlobal, int redisPort, Action<string> log) : IAsyncDisposable
 {
@@ -29,6 +30,10 @@ internal sealed class Trial(bool isGlobal, int redisPort, Action<string> log) : 
     private readonly Dictionary<string, AppHost> silos = [];
     private readonly Dictionary<string, IHost> clients = [];
     private readonly Dictionary<string, (CancellationTokenSource Stop, Task Running)> callers = [];
+    private readonly Dictionary<string, int> gatewayPorts = Silos.ToDictionary(static name => name, static _ => AppHost.FreePort());
+
+    /// <summary>The order in which the silos are replaced.</summary>
+    public string[] Order { get; init; } = Silos;
 
     private IEnumerable<IRollingGrain> Counters => Clusters.SelectMany(cluster => Enumerable.Range(0, Load.CountersPerCluster)
         .Select(number => ServicesOf(cluster).GetRequiredService<IGrainFactory>().GetGrain<IRollingGrain>($"{cluster}-{number}")));
@@ -37,7 +42,7 @@ internal sealed class Trial(bool isGlobal, int redisPort, Action<string> log) : 
     {
         await StartAsync();
         var firstTicks = await NextTicksAsync();
-        foreach (var name in Silos)
+        foreach (var name in Order)
         {
             await StopLoadAsync(name);
             log($"{name} stops");
@@ -134,6 +139,7 @@ internal sealed class Trial(bool isGlobal, int redisPort, Action<string> log) : 
         Configure(builder, ClusterOf(name));
         World.KeepClasses(silo, typeof(RollingGrain), typeof(PurseGrain));
         silo.UseMultiDcClustering().AddMultiDcGrainStorageAsDefault().UseTransactions();
+        silo.Services.PostConfigure<EndpointOptions>(options => options.GatewayPort = gatewayPorts[name]);
         silo.Services.PostConfigure<ReminderOptions>(
             static options => options.RefreshReminderListPeriod = new ReminderOptions().RefreshReminderListPeriod);
         if (isGlobal)
