@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using MultiDc.Ring;
 using MultiDc.Testing;
@@ -29,6 +31,36 @@ public sealed class StartupTests(SharedSystem system)
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
 
     private readonly MultiDcTestCluster cluster = system.Cluster;
+
+    [Fact]
+    public async Task An_idle_silo_starts_no_traces()
+    {
+        using var silo = Hosts.Silo("idle", cluster.SettingsFor("dc1"), [Creates, "MultiDc:Orleans:StartupTimeout=5m"]);
+        await silo.StartAsync();
+        await silo.Cart().AddAsync("tea");
+
+        var spans = new ConcurrentQueue<Activity>();
+        using var listener = new ActivityListener
+        {
+            ShouldListenTo = static source => source.Name == "MultiDc",
+            Sample = static (ref _) => ActivitySamplingResult.AllData,
+            ActivityStarted = span => spans.Enqueue(span.SetTag("stack", Environment.StackTrace)),
+        };
+        ActivitySource.AddActivityListener(listener);
+
+        // The silo renews its lease several times, and scans its records twice.
+        await Task.Delay(TimeSpan.FromSeconds(12));
+        var ofSilo = spans.Where(static span => $"{span.GetTagItem("multidc.keyspace")}".StartsWith("idle", StringComparison.Ordinal));
+        Assert.True(!ofSilo.Any(), string.Join("\n\n", ofSilo.Select(static span => span.GetTagItem("stack")).Distinct()));
+
+        using (var trace = new Activity("test").Start())
+        {
+            await silo.Services.GetRequiredService<IMultiDcClient>().Keyspace("idle").ScanAsync("none/").ToListAsync();
+            Assert.Contains(spans, span => span.TraceId == trace.TraceId);
+        }
+
+        await silo.StopAsync();
+    }
 
     [Fact]
     public async Task Two_datacenters_and_a_client_share_grains_reminders_and_streams()

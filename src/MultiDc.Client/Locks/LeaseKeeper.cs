@@ -116,6 +116,7 @@ internal sealed partial class LeaseKeeper(TimeProvider time, DirectRenewal? dire
 
     private async Task RunAsync(string group)
     {
+        RequestSpans.MarkAsUpkeep();
         var check = new KeyCheck();
         while (!stopping.IsCancellationRequested)
         {

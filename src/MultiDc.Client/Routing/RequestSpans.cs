@@ -11,6 +11,8 @@ internal static class RequestSpans
     /// <summary>What a span says unless <see cref="Tell"/> is called: the caller got an exception, mostly of a cancellation.</summary>
     private const string GivenUp = "GivenUp";
 
+    private static readonly AsyncLocal<bool> IsUpkeep = new();
+
     public static ActivitySource Source { get; } = new("MultiDc");
 
     /// <summary>
@@ -20,8 +22,19 @@ internal static class RequestSpans
     /// <param name="name">What is asked for.</param>
     /// <param name="shard">The shard.</param>
     /// <param name="mayContainOthers">True if the request may begin further spans. The sampler then decides once for all of them.</param>
-    public static Activity? Begin(string name, ShardId shard, bool mayContainOthers = false) =>
-        Source.HasListeners() && !Names.IsSystemKeyspace(shard.Keyspace) ? Start(name, shard, mayContainOthers) : null;
+    /// <param name="needsParent">True for the kinds of request that idle programs repeat. They must not start traces.</param>
+    public static Activity? Begin(string name, ShardId shard, bool mayContainOthers = false, bool needsParent = false)
+    {
+        if (!Source.HasListeners() || Names.IsSystemKeyspace(shard.Keyspace))
+        {
+            return null;
+        }
+
+        return Activity.Current is null && (needsParent || IsUpkeep.Value) ? null : Start(name, shard, mayContainOthers);
+    }
+
+    /// <summary>For the rest of the calling asynchronous method, no request starts a trace.</summary>
+    public static void MarkAsUpkeep() => IsUpkeep.Value = true;
 
     /// <summary>What replicas need to continue the trace. Null if it is not recorded.</summary>
     public static string? ParentOf(Activity? span) => span is { Recorded: true, IdFormat: ActivityIdFormat.W3C } ? span.Id : null;

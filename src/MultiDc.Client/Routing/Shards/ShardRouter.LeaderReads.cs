@@ -88,7 +88,7 @@ internal sealed partial class ShardRouter
     private async Task<ReadResult> GetAsync(
         ShardId shard, IReadOnlyList<ReplicaPlace> replicas, KeyRead read, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        using var span = RequestSpans.Begin("read", shard);
+        using var span = RequestSpans.Begin("read", shard, needsParent: read.HasPriority);
         var way = read is { AtLeast: null, MayBeStale: false } ? batchers : unconfirmedBatchers;
         if (read.HasPriority || !TryBeginFirst(shard, replicas, timeout, writeBytes: 0, cancellationToken, out var first, way))
         {
@@ -142,7 +142,7 @@ internal sealed partial class ShardRouter
         ShardRequest request, Func<ReplicaCall, Task<TReply>> send, Func<ReadRejected, TReply> refuse, bool hasSpan = false)
         where TReply : class
     {
-        using var span = hasSpan ? null : RequestSpans.Begin("read", request.Shard);
+        using var span = hasSpan ? null : RequestSpans.Begin("read", request.Shard, needsParent: request.IsScan);
 
         // If this returns a time, the request is refused, and may be tried again after that time.
         if (await request.EnterOrRefuseAsync().ConfigureAwait(false) is { } retryAfter)

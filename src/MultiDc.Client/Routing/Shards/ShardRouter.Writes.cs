@@ -22,7 +22,7 @@ internal sealed partial class ShardRouter
         CancellationToken cancellationToken, bool hasFollowerCommits = false)
     {
         hasPriority |= operation is KeepAliveOperation;
-        using var span = RequestSpans.Begin("write", shard);
+        using var span = RequestSpans.Begin("write", shard, needsParent: hasPriority);
         var write = new ShardWrite(shard, replicas, operation, hasPriority, hasFollowerCommits, RequestSpans.ParentOf(span));
         var bytes = WriteWindow.SizeOf(OperationLimits.BytesOf(operation));
         if (hasPriority || write.IsCoordinated || !TryBeginFirst(shard, replicas, timeout, bytes, cancellationToken, out var first))
