@@ -110,7 +110,7 @@ internal sealed partial class LeaseDuties(
         var switched = await activations.DeactivateAsync(
             one => watch.View.Revision == view.Revision && view.Settings.IsSwitching(one.Grain.Type), "Global grains are switched.",
             Requested, ended);
-        foreach (var unfinished in switched.Where(static one => one.IsValid))
+        foreach (var unfinished in switched.Where(static one => one.IsValid || one.WasCutOff))
         {
             warnings.Add($"A grain of type '{GlobalTypes.NameOf(unfinished.Grain.Type)}' {Unfinished}");
         }

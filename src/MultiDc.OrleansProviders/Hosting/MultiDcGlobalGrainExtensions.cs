@@ -97,7 +97,7 @@ public static class MultiDcGlobalGrainExtensions
             .AddSingleton<ActivationGuard>().AddSingleton<CallRouter>().AddSingleton<CallReceiver>().AddSingleton<StaleAddresses>()
             .AddSingleton<RelayIdentity>().AddSingleton<RelayLinks>().AddSingleton<RelayListener>().AddSingleton<LinkMonitor>()
             .AddSingleton<ReadCache>().AddSingleton<ReadPermits>().AddSingleton<IReadCodec, ReadCodec>().AddSingleton<GrainMover>()
-            .AddSingleton<FilterCatalog>()
+            .AddSingleton<FilterCatalog>().AddSingleton<DeactivationLimits>()
             .AddSingleton<CacheScopeProbe>(static provider => provider.GetRequiredService<FilterCatalog>().ScopeOf)
             .AddSingleton<IClusterDelivery>(static provider => provider.GetRequiredService<ClusterDelivery>())
             .AddSingleton<IRelayLinks>(static provider => provider.GetRequiredService<RelayLinks>())

@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using MultiDc.Client;
@@ -50,6 +51,8 @@ internal static class SiloServices
             // All that follows is the product's.
             .AddSingleton(place).AddSingleton(Options.Create(options)).AddSingleton(GrainMetrics).AddSingleton(ProviderMetrics)
             .AddSingleton(Options.Create(new SiloMessagingOptions { ResponseTimeout = world.Plan.CallTimeout }))
+            .AddSingleton(Options.Create(new GrainCollectionOptions())).AddSingleton(Options.Create(new HostOptions()))
+            .AddSingleton<DeactivationLimits>()
             .AddSingleton(new MultiDcStorageOptions { Application = GrainWorld.Application })
             .AddSingleton(new MultiDcLocks(silo.Store, silo.Clock, world.Random.NextFraction).WithoutGuards())
             .AddSingleton(provider => new ProviderConnection(provider, place))

@@ -24,7 +24,7 @@ internal sealed partial class ActivationGuard(
 
     public void Configure(IGrainContext context)
     {
-        var ownership = new Ownership(context, silo.NewId(), silo.Time);
+        var ownership = new Ownership(context, silo.NewId(), silo.Time, activations.Limits);
         context.SetComponent(ownership);
         context.ObservableLifecycle.AddMigrationParticipant(ownership);
         context.ObservableLifecycle.Subscribe(

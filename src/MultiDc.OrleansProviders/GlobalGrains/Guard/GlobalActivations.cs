@@ -5,10 +5,12 @@ using MultiDc.OrleansProviders.GlobalGrains.Core;
 namespace MultiDc.OrleansProviders.GlobalGrains.Guard;
 
 /// <summary>The global activations of this silo. Each is here from before its claim until after its end.</summary>
-internal sealed class GlobalActivations(LocalSilo silo, ReadPermits permits, GlobalGrainMetrics metrics)
+internal sealed class GlobalActivations(LocalSilo silo, ReadPermits permits, DeactivationLimits limits, GlobalGrainMetrics metrics)
 {
     private const int DeactivationsAtOnce = 512;
-    private static readonly TimeSpan DeactivationPatience = TimeSpan.FromSeconds(10);
+
+    // After this time, a slow grain no longer delays the others.
+    private static readonly TimeSpan SlowDeactivation = TimeSpan.FromSeconds(10);
 
     // With many busy grains, the waits for transactions must not add up to the host's shutdown timeout.
     private static readonly TimeSpan TransactionBudget = TimeSpan.FromSeconds(10);
@@ -20,6 +22,8 @@ internal sealed class GlobalActivations(LocalSilo silo, ReadPermits permits, Glo
     public ICollection<Ownership> All => all.Values;
 
     public int Count => all.Count;
+
+    public DeactivationLimits Limits => limits;
 
     public Ownership? Find(GrainId grain) => all.GetValueOrDefault(grain);
 
@@ -84,6 +88,7 @@ internal sealed class GlobalActivations(LocalSilo silo, ReadPermits permits, Glo
     public async Task<Ownership[]> DeactivateAsync(
         Func<Ownership, bool> chosen, string why, DeactivationReasonCode code, CancellationToken cancellationToken)
     {
+        var settings = silo.View.Settings;
         var leaving = FindAll(chosen);
         var beganAt = silo.Time.GetTimestamp();
         ParallelOptions paced = new() { MaxDegreeOfParallelism = DeactivationsAtOnce, CancellationToken = cancellationToken };
@@ -95,8 +100,10 @@ internal sealed class GlobalActivations(LocalSilo silo, ReadPermits permits, Glo
             }
 
             one.Deactivate(why, code);
-            await one.Context.Deactivated.WaitAsync(DeactivationPatience, silo.Time, stop)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+            // A switch ends the grains that remain, so it must give them their full time first.
+            var patience = settings.IsSwitching(one.Grain.Type) ? limits.Usual : SlowDeactivation;
+            await one.Context.Deactivated.WaitAsync(patience, silo.Time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         });
         return leaving;
     }

@@ -7,14 +7,13 @@ namespace MultiDc.OrleansProviders.GlobalGrains.Guard;
 
 /// <summary>The right of one activation to answer and to write. While its type is off, it has a lease and no claim.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The sources have neither timers nor wait handles.")]
-internal sealed class Ownership(IGrainContext context, Guid id, TimeProvider time) : IGrainMigrationParticipant
+internal sealed class Ownership(IGrainContext context, Guid id, TimeProvider time, DeactivationLimits limits) : IGrainMigrationParticipant
 {
     private const string MigrationKey = "multidc.claim";
 
     // Orleans delivers nothing to a grain that it deactivates, but waits for its running calls. So a call that waits for another message
     // would keep the grain from all clusters for hours. The calls of the commit protocol do that.
     private static readonly TimeSpan ProtocolPatience = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan CallPatience = TimeSpan.FromSeconds(30);
 
     private readonly CancellationTokenSource protocolCalls = new();
     private readonly CancellationTokenSource otherCalls = new();
@@ -24,6 +23,7 @@ internal sealed class Ownership(IGrainContext context, Guid id, TimeProvider tim
     private volatile bool isLeaving;
     private volatile bool hasEnded;
     private volatile bool holdsNewCalls;
+    private volatile PatientCaller? patientCaller;
 
     public IGrainContext Context => context;
 
@@ -80,6 +80,9 @@ internal sealed class Ownership(IGrainContext context, Guid id, TimeProvider tim
 
     public bool IsValid => !hasEnded && Lease is { IsHeld: true };
 
+    /// <summary>True if a running call has outlasted the limit of its deactivation.</summary>
+    public bool WasCutOff { get; private set; }
+
     public bool TakesCalls => !hasEnded && !isLeaving;
 
     /// <summary>True before its first call and while any call runs, when further calls may be queued.</summary>
@@ -98,13 +101,22 @@ internal sealed class Ownership(IGrainContext context, Guid id, TimeProvider tim
 
     public void EndCall() => Interlocked.Decrement(ref runningCalls);
 
+    /// <summary>A method or a client can have a longer timeout than this silo. A deactivation then waits as long as that caller.</summary>
+    public void NoteCallerTimeout(TimeSpan timeout)
+    {
+        if (timeout > limits.Usual && timeout > TimeLeftOfCaller())
+        {
+            patientCaller = new(time.GetTimestamp(), timeout);
+        }
+    }
+
     /// <summary>Running calls and <c>OnDeactivateAsync</c> may still answer and write.</summary>
     public void Deactivate(string why, DeactivationReasonCode code = DeactivationReasonCode.RuntimeRequested)
     {
         if (!Interlocked.Exchange(ref isLeaving, true))
         {
             CancelLaterAsync(protocolCalls, ProtocolPatience).Ignore();
-            CancelLaterAsync(otherCalls, CallPatience).Ignore();
+            CancelLaterAsync(otherCalls, DeactivationLimits.LongerOf(limits.For(code), TimeLeftOfCaller())).Ignore();
         }
 
         context.Deactivate(new(code, why));
@@ -133,9 +145,22 @@ internal sealed class Ownership(IGrainContext context, Guid id, TimeProvider tim
     public void OnRehydrate(IRehydrationContext rehydrationContext) =>
         InheritedRevision = rehydrationContext.TryGetValue(MigrationKey, out ulong revision) ? revision : 0;
 
+    private TimeSpan TimeLeftOfCaller()
+    {
+        var left = patientCaller is { } caller ? caller.Timeout - time.GetElapsedTime(caller.CalledAt) : TimeSpan.Zero;
+        return left > TimeSpan.Zero ? left : TimeSpan.Zero;
+    }
+
     private async Task CancelLaterAsync(CancellationTokenSource calls, TimeSpan patience)
     {
         await Task.Delay(patience, time, calls.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (calls == otherCalls && !hasEnded && runningCalls > 0)
+        {
+            WasCutOff = true;
+        }
+
         await calls.CancelAsync().ConfigureAwait(false);
     }
+
+    private sealed record PatientCaller(long CalledAt, TimeSpan Timeout);
 }
