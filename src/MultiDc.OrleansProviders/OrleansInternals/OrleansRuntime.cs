@@ -2,6 +2,7 @@ using System.Collections;
 using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Client.OrleansInternals;
+using Orleans.Serialization.Invocation;
 using Orleans.Versions.Compatibility;
 
 namespace MultiDc.OrleansProviders.OrleansInternals;
@@ -9,6 +10,7 @@ namespace MultiDc.OrleansProviders.OrleansInternals;
 /// <summary>The internals of Orleans' silos and clients.</summary>
 internal static class OrleansRuntime
 {
+    public static readonly NamedPackage Abstractions = new(typeof(ClientNotAvailableException).Assembly.GetName().Name!);
     public static readonly NamedPackage Core = new(typeof(IClusterClient).Assembly.GetName().Name!);
     public static readonly NamedPackage Package = new(typeof(Silo).Assembly.GetName().Name!);
 
@@ -34,10 +36,14 @@ internal static class OrleansRuntime
     private static readonly NamedType RuntimeClient = Package.Declare("Orleans.Runtime.InsideRuntimeClient");
     private static readonly NamedMember Callbacks = RuntimeClient.Value<IDictionary>("callbacks");
     private static readonly NamedMember CallFilters = RuntimeClient.Value<List<IIncomingGrainCallFilter>>("grainCallFilters");
-    private static readonly NamedMember CallbackMessage = Core.Declare("Orleans.Runtime.CallbackData").Value<object>("Message");
+    private static readonly NamedType Callback = Core.Declare("Orleans.Runtime.CallbackData");
+    private static readonly NamedMember CallbackMessage = Callback.Value<object>("Message");
+    private static readonly NamedMember CancelCallback = Callback.Method("SignalCancellation");
+    private static readonly NamedMember MessageBody = Message.Value<object>("BodyObject");
     private static readonly NamedMember MessageSilo = Message.Value<SiloAddress>("TargetSilo");
     private static readonly NamedType Locator = Package.Declare("Orleans.Runtime.GrainDirectory.GrainLocator");
     private static readonly NamedMember LookUpInCache = Locator.Method("TryLookupInCache", typeof(GrainId), null);
+    private static readonly NamedMember LookUp = Locator.Method("Lookup", typeof(GrainId));
     private static readonly NamedMember InvalidateCache = Locator.Method("InvalidateCache", typeof(GrainId));
     private static readonly NamedType Cancellation = Core.Declare("Orleans.Runtime.IGrainCallCancellationExtension");
     private static readonly NamedType Activation = Package.Declare("Orleans.Runtime.ActivationData");
@@ -45,6 +51,9 @@ internal static class OrleansRuntime
     private static readonly NamedMember DehydrationContext = Activation.Value<object>("DehydrationContext");
     private static readonly NamedType Directors = Package.Declare("Orleans.Runtime.Versions.Compatibility.CompatibilityDirectorManager");
     private static readonly NamedMember GetDirector = Directors.Method("GetDirector", typeof(GrainInterfaceType));
+
+    private static readonly NamedMember NewClientNotAvailable =
+        Abstractions.Declare(typeof(ClientNotAvailableException).FullName!).Method(ConstructorInfo.ConstructorName, typeof(GrainId));
 
     public static bool IsCancellation(IGrainCallContext call) => call.InterfaceName == Cancellation.FullName;
 
@@ -81,6 +90,23 @@ internal static class OrleansRuntime
         Callbacks.Get<IDictionary>(services.GetRequiredService(RuntimeClient.Type)).Values.Cast<object>()
             .Select(CallbackMessage.Get<object>)
             .Any(message => other.Equals(MessageSilo.Get<SiloAddress?>(message)) && !MessageTarget.Get<GrainId>(message).IsSystemTarget());
+
+    /// <summary>Cancels this request at its target, and keeps waiting for the response. It searches the silo's open calls.</summary>
+    public static void SignalCancellation(IServiceProvider services, IInvokable request)
+    {
+        var callback = Callbacks.Get<IDictionary>(services.GetRequiredService(RuntimeClient.Type)).Values.Cast<object>()
+            .FirstOrDefault(one => ReferenceEquals(MessageBody.Get<object?>(CallbackMessage.Get<object>(one)), request));
+        if (callback is not null)
+        {
+            CancelCallback.Invoke(callback);
+        }
+    }
+
+    /// <summary>True if Orleans would find the client of this observer in this cluster.</summary>
+    public static async ValueTask<bool> IsClientConnectedAsync(IServiceProvider services, GrainId observer) =>
+        await (ValueTask<GrainAddress?>)LookUp.Invoke(services.GetRequiredService(Locator.Type), observer)! is not null;
+
+    public static Exception ClientNotAvailable(GrainId observer) => (Exception)NewClientNotAvailable.Construct(observer);
 
     /// <summary>Where this silo would send a call without asking the grain directory.</summary>
     public static SiloAddress? FindCachedSilo(IServiceProvider services, GrainId grain)

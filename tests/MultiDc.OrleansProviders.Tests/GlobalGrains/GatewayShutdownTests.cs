@@ -20,7 +20,8 @@ public sealed class GatewayShutdownTests(World world) : StoppingSiloTests(world)
         var membership = Service<IClusterMembershipService>("moon2");
         var ports = new Dictionary<string, int> { ["moon"] = port, ["moon2"] = World["moon2"].GatewayPort };
         var gateways = new Gateways(() => [.. membership.CurrentSnapshot.Members.Values
-            .Where(static member => member.Status == SiloStatus.Active).Select(member => ports[member.Name]).Distinct()]);
+            .Where(static member => member.Status == SiloStatus.Active)
+            .Select(member => $"{ports[member.Name]}/{member.SiloAddress.Generation}")]);
         using var client = await ConnectAsync(gateways, static _ => { });
         await AddAsync(client);
 
@@ -49,7 +50,7 @@ public sealed class GatewayShutdownTests(World world) : StoppingSiloTests(world)
         await World.StartAsync("moon");
         await StartLingeringSiloAsync();
         var port = World["moon2"].GatewayPort;
-        using var client = await ConnectAsync(new(() => [port]), static builder => builder
+        using var client = await ConnectAsync(new(() => [$"{port}/0"]), static builder => builder
             .Configure<ClientMessagingOptions>(static options => options.ResponseTimeout = TimeSpan.FromMinutes(30))
             .Configure<GatewayOptions>(static options => options.GatewayListRefreshPeriod = TimeSpan.FromMilliseconds(200)));
         await AddAsync(client);
@@ -112,7 +113,8 @@ public sealed class GatewayShutdownTests(World world) : StoppingSiloTests(world)
             });
     }
 
-    private sealed class Gateways(Func<int[]> ports) : IGatewayListProvider
+    /// <summary>Lists the gateways by port and generation.</summary>
+    private sealed class Gateways(Func<string[]> list) : IGatewayListProvider
     {
         private int loads;
 
@@ -126,7 +128,7 @@ public sealed class GatewayShutdownTests(World world) : StoppingSiloTests(world)
 
         public Task<IList<Uri>> GetGateways()
         {
-            IList<Uri> gateways = [.. ports().Select(static port => new Uri($"gwy.tcp://127.0.0.1:{port}/0"))];
+            IList<Uri> gateways = [.. list().Select(static one => new Uri($"gwy.tcp://127.0.0.1:{one}"))];
             Interlocked.Increment(ref loads);
             return Task.FromResult(gateways);
         }

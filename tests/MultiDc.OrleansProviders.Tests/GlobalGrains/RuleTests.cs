@@ -115,9 +115,10 @@ public sealed class RuleTests : ProviderTests
         var serializer = Silo(static _ => { }).GetRequiredService<Serializer>();
         var call = new RelayedCall
         {
-            Target = Given.Ada, Interface = new("cart"), Options = InvokeMethodOptions.ReadOnly, Request = new Envelope(),
+            Target = Given.Ada, Interface = new("cart"), Options = InvokeMethodOptions.ReadOnly,
+            Request = new Envelope { Timeout = TimeSpan.FromSeconds(20) },
             Context = [new("user", "ada")], Version = 2, Successor = "us", Cluster = "eu", Sender = "7", Step = CacheStep.Renew, Epoch = 3,
-            Caller = GrainId.Create("user", "bob"),
+            Caller = GrainId.Create("user", "bob"), WaitsForAcknowledgement = true, CancelsOnTimeout = true,
         };
         new Frame(FrameKind.CallByClaim, 5, 30_000, [1, 2]).WriteHeader(header);
         string[] lines =
@@ -174,6 +175,7 @@ public sealed class RuleTests : ProviderTests
         var grant = Assert.IsType<CacheGrant>(serializer.Deserialize<object>(Convert.FromHexString(lines[1])));
 
         Assert.Equal((Given.Ada, 3, null), (call.Target, call.Epoch, call.Caller));
+        Assert.False(call.WaitsForAcknowledgement || call.CancelsOnTimeout);
         Assert.Equal((3, false), (grant.Epoch, grant.IsShared));
     }
 

@@ -50,6 +50,14 @@ internal sealed class GrainLedger(GrainWorld world)
         }
     }
 
+    public void Abandoned(ModelActivation activation, ModelRequest request, bool hasHadItsTime)
+    {
+        if (!hasHadItsTime && activation.Ownership.Lease == activation.Silo.Get<LocalSilo>().Lease)
+        {
+            world.Report("CallsGetTheirTime", $"{activation} has its lease, but gave up {request} before the DeactivationTimeout");
+        }
+    }
+
     public void Ended(ModelActivation activation, bool hasMigrated)
     {
         world.Note("Deactivated", activation);

@@ -12,6 +12,9 @@ internal sealed record GrainRunPlan
     /// <summary>Earlier seeds have no cached reads, and their grains do not follow their callers.</summary>
     private const ulong FirstSeedWithCachedReads = 300_000;
 
+    /// <summary>In earlier seeds, no method runs for longer than its caller waits, except in a partition.</summary>
+    private const ulong FirstSeedWithSlowMethods = 400_000;
+
     /// <summary>The number of silos in each cluster.</summary>
     public required int[] Silos { get; init; }
 
@@ -41,6 +44,9 @@ internal sealed record GrainRunPlan
     public Partition? Partition { get; init; }
 
     public bool HasCachedReads { get; init; }
+
+    /// <summary>If true, some methods outlast the timeout of their call, but not that of a deactivation.</summary>
+    public bool HasSlowMethods { get; init; }
 
     /// <summary>If true, the calls are those of <see cref="FollowRun"/>.</summary>
     public bool FollowsCallers { get; init; }
@@ -83,6 +89,7 @@ internal sealed record GrainRunPlan
         {
             MonitoringClusters = random.OneIn(8) ? plan.Silos.Length - 1 : plan.Silos.Length,
             Faults = plan.IsCalm ? [] : [.. plan.Faults, GrainFault.Unreachable],
+            HasSlowMethods = seed >= FirstSeedWithSlowMethods && seed % 2 == 0 && !plan.IsCalm,
         };
     }
 
@@ -92,7 +99,7 @@ internal sealed record GrainRunPlan
         $"silos {string.Join('+', Silos)}, faults [{string.Join(' ', Faults)}], homes {Homes}, versions {HasVersions}, "
         + $"drains {HasDrains}, switches {HasSwitches}, migrations {HasMigrations}, latency {Latency.TotalMilliseconds} ms, "
         + $"monitoring clusters {MonitoringClusters}, partition {Partition}, replica lag {ReplicaLag.TotalMilliseconds} ms, "
-        + $"cached reads {HasCachedReads}, following {FollowsCallers}";
+        + $"cached reads {HasCachedReads}, following {FollowsCallers}, slow methods {HasSlowMethods}";
 
     private static GrainRunPlan DrawWithoutMonitoring(RunRandom random)
     {

@@ -18,6 +18,7 @@ internal sealed class ModelActivation : IGrainContext
     private readonly TaskCompletionSource settled = new();
     private readonly TaskCompletionSource deactivated = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private DeactivationReason? reason;
+    private TimeSpan? deactivatingSince;
     private bool hasActivated;
 
     public ModelActivation(GrainWorld world, ModelSilo silo, GrainId grain)
@@ -100,6 +101,7 @@ internal sealed class ModelActivation : IGrainContext
         if (reason is null)
         {
             reason = deactivationReason;
+            deactivatingSince = world.Now;
             world.Note("Deactivating", this, deactivationReason.Description);
             Silo.Clock.Post(TimeSpan.Zero, () => world.Watch(DeactivateAsync()));
         }
@@ -154,11 +156,17 @@ internal sealed class ModelActivation : IGrainContext
     {
         ModelCluster.Import(message.Context);
         var request = message.Request;
-        var call = new FilterContext(request, message.Version, _ => Grain.InvokeAsync(request)) { TargetContext = this };
+        Task? method = null;
+        var call = new FilterContext(request, message.Version, _ => method = Grain.InvokeAsync(request)) { TargetContext = this };
         var failure = await Silo.Get<ActivationGuard>().InvokeAsync(call, Ownership).FailureAsync();
         if (failure is null)
         {
             world.Ledger.Answered(this, request);
+        }
+        else if (method is { IsCompleted: false })
+        {
+            // The silo's clock may run fast.
+            world.Ledger.Abandoned(this, request, hasHadItsTime: world.Now - deactivatingSince >= 0.9 * DeactivationTimeout);
         }
 
         message.Answer(failure is null ? Response.FromResult(request.Result ?? request.Number) : Response.FromException(failure));

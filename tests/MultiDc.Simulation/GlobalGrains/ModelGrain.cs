@@ -64,6 +64,12 @@ internal sealed class ModelGrain : IGrainMigrationParticipant, IModelMethods
             await Silo.Clock.SleepAsync(25_000, 40_000);
         }
 
+        if (world.Plan.HasSlowMethods && world.Now < world.Plan.Length && world.Random.OneIn(20))
+        {
+            world.Note("SlowMethod", activation);
+            await Silo.Clock.SleepAsync(7_000, 24_000);
+        }
+
         switch (request.Method)
         {
             case GrainMethod.Write:

@@ -62,8 +62,16 @@ internal sealed class ModelLinks(GrainWorld world, ModelSilo silo) : IRelayLinks
         var remaining = call.Remaining;
         var sent = Copy(call);
         Transmit(target, () => world.Watch(AnswerAsync()));
-        return await answer.Task.WaitAsync(remaining, silo.Clock)
-            ?? throw new GlobalGrainOutcomeUnknownException(call.Target, "the link has ended");
+        try
+        {
+            return await answer.Task.WaitAsync(remaining, silo.Clock)
+                ?? throw new GlobalGrainOutcomeUnknownException(call.Target, "the link has ended");
+        }
+        catch (TimeoutException) when (call.Request is ModelRequest { IsOneWay: true, HasRun: true })
+        {
+            world.Report("OneWayHasNoTimeout", $"{call.Request} has begun to run, but {silo} reports that it has failed");
+            throw;
+        }
 
         bool IsRouteDown() => detour is null ? IsDown(silo, target) : IsDown(silo, SiloOf(detour)) || IsDown(SiloOf(detour), target);
 

@@ -47,6 +47,11 @@ internal sealed class CallRouter(
 
     public Task<Response> RouteAsync(RelayedCall call)
     {
+        if (call.IsOneWay)
+        {
+            call.LimitOnlyRouting();
+        }
+
         if (call.Cluster is not null || call.Target.IsClient() || cache.KeyOf(call) is not { } key)
         {
             return RouteAsync(call, cacheKey: null);
@@ -96,6 +101,7 @@ internal sealed class CallRouter(
             }
 
             call.Sender = silo.Lease?.Record.Id;
+            var sentAt = silo.Time.GetTimestamp();
             var attempt = await FollowAsync(route, call, cacheKey);
             if (attempt.Response is { } response)
             {
@@ -106,6 +112,12 @@ internal sealed class CallRouter(
                 }
 
                 return response;
+            }
+
+            // A one-way call may have waited at its grain for long before the grain has left.
+            if (call.IsOneWay && !attempt.IsUnreachable)
+            {
+                call.RoutingTimeout += silo.Time.GetElapsedTime(sentAt);
             }
 
             hints.Forget(grain);

@@ -1,9 +1,11 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 using MultiDc.Client.Hosting;
 using MultiDc.OrleansProviders.GlobalGrains.Core;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.OrleansInternals;
 using Orleans.CodeGeneration;
+using Orleans.Configuration;
 using Orleans.Runtime.Messaging;
 using Orleans.Runtime.Placement;
 using Orleans.Serialization.Cloning;
@@ -41,6 +43,15 @@ internal sealed class ClusterDelivery(IServiceProvider services, Type runtimeTyp
 
     private IGrainReferenceRuntime Runtime => field ??= CreateRuntime([]);
 
+    // Null in a client.
+    private LocalSilo? Silo => field ??= services.GetService<LocalSilo>();
+
+    private MessagingOptions Messaging => field ??= Silo is null
+        ? services.GetRequiredService<IOptions<ClientMessagingOptions>>().Value
+        : services.GetRequiredService<IOptions<SiloMessagingOptions>>().Value;
+
+    private CallerCancellation Cancellation => field ??= new(services, Messaging);
+
     public IGrainReferenceRuntime CreateRuntime(IEnumerable<IOutgoingGrainCallFilter> filters) =>
         (IGrainReferenceRuntime)ActivatorUtilities.CreateInstance(services, runtimeType, filters);
 
@@ -61,13 +72,16 @@ internal sealed class ClusterDelivery(IServiceProvider services, Type runtimeTyp
     /// <param name="isPlain">True if the receiver may not know an <see cref="Envelope"/>.</param>
     public async Task<Attempt> DeliverAsync(RelayedCall call, bool isPlain = false)
     {
-        RelayedCall.RestoreToken(call.Request, call.Cancellation);
         Interlocked.Increment(ref openCalls);
         try
         {
-            // The sender of a one-way call must learn of a refusal too.
-            var options = call.Options & ~InvokeMethodOptions.OneWay;
-            if (call.Target.IsClient() && MustCallObserversFromGrain())
+            // Orleans would log the rejection, although the client is usually just in another cluster.
+            if (call.Target.IsClient() && !await OrleansRuntime.IsClientConnectedAsync(services, call.Target))
+            {
+                return new(Response.FromException(OrleansRuntime.ClientNotAvailable(call.Target)));
+            }
+
+            if (call.Target.IsClient() && !call.IsOneWay && MustCallObserversFromGrain())
             {
                 return new(await SendToSiloAsync(call).ConfigureAwait(false));
             }
@@ -77,11 +91,7 @@ internal sealed class ClusterDelivery(IServiceProvider services, Type runtimeTyp
                 return new(await SendPlainAsync(call).ConfigureAwait(false));
             }
 
-            Stale?.Forget(call.Target);
-            OriginalCaller.Announce(call, Sender);
-            var envelope = new Envelope { Inner = call.Request, Timeout = options == call.Options ? call.Remaining : OneWayPatience };
-            await Runtime.InvokeMethodAsync(ReferenceTo(call), envelope, options);
-            return new(envelope.Response);
+            return new(await SendInEnvelopeAsync(call));
         }
         catch (NotOwnerException refusal) when (refusal.Grain == call.Target)
         {
@@ -103,31 +113,45 @@ internal sealed class ClusterDelivery(IServiceProvider services, Type runtimeTyp
         }
     }
 
-    /// <summary>Sends the request as Orleans would, but always waits for the response.</summary>
-    public async Task<Response> SendPlainAsync(RelayedCall call)
+    /// <summary>Sends the request as Orleans would. A one-way call gets a response only during a switch, which may refuse it.</summary>
+    public Task<Response> SendPlainAsync(RelayedCall call) => Cancellation.SendAsync(call, call.Request, async () =>
     {
-        var options = call.Options & ~InvokeMethodOptions.OneWay;
+        var isSwitching = Silo is { } silo && !call.Target.IsClient() && silo.View.Settings.IsSwitching(call.Target.Type);
+        var options = isSwitching ? call.Options & ~InvokeMethodOptions.OneWay : call.Options;
         OriginalCaller.Announce(call, Sender);
         var result = await Runtime.InvokeMethodAsync<object>(ReferenceTo(call), call.Request, options).ConfigureAwait(false);
         return result is null ? Response.Completed : Response.FromResult(result);
-    }
+    });
 
     /// <summary>Lets a silo's relay grain route the call of a client, or make a call to an observer.</summary>
     public async Task<Response> SendToSiloAsync(RelayedCall call)
     {
-        var reserve = call.Remaining * (1 - GatewaySearchShare);
+        var relay = RelayFor(call.Target);
+        var search = (call.Remaining < Messaging.ResponseTimeout ? call.Remaining : Messaging.ResponseTimeout) * GatewaySearchShare;
+        var reserve = call.Remaining - search;
         while (true)
         {
             var request = new ClientRequest { Call = call, Timeout = call.Remaining };
             try
             {
-                await Runtime.InvokeMethodAsync(RelayFor(call.Target), request, InvokeMethodOptions.None).ConfigureAwait(false);
+                await Runtime.InvokeMethodAsync(relay, request, InvokeMethodOptions.None).ConfigureAwait(false);
                 return request.Response!;
             }
             catch (OrleansException rejection) when (rejection is ConnectionFailedException or OrleansMessageRejectionException
                 && !request.WasSerialized && call.Remaining > reserve)
             {
                 // Orleans has dropped the message. It reloads its list when the last gateway that it knows is gone, but does not wait.
+                await Task.Delay(GatewayPause, TimeProvider.System, call.Cancellation).ConfigureAwait(false);
+            }
+            catch (OrleansException rejection)
+                when (OrleansTypes.IsUnplaced(rejection, relay.GrainId) || OrleansGateways.IsRejectedByStoppingSilo(rejection))
+            {
+                // The gateway is stopping, and has not passed the call to any relay grain.
+                if (call.Remaining <= reserve)
+                {
+                    throw new GlobalGrainUnavailableException(call.Target, $"no silo of this cluster takes calls: {rejection.Message}");
+                }
+
                 await Task.Delay(GatewayPause, TimeProvider.System, call.Cancellation).ConfigureAwait(false);
             }
         }
@@ -138,6 +162,20 @@ internal sealed class ClusterDelivery(IServiceProvider services, Type runtimeTyp
     {
         var key = GrainIdKeyExtensions.CreateIntegerKey(target.GetUniformHashCode() % RelayGrains);
         return (GrainReference)Grains.GetGrain<IRelayGrain>(GrainId.Create(GrainType.Create(RelayGrain.TypeName), key));
+    }
+
+    private Task<Response> SendInEnvelopeAsync(RelayedCall call)
+    {
+        Stale?.Forget(call.Target);
+        OriginalCaller.Announce(call, Sender);
+        var timeout = call.IsOneWay ? OneWayPatience : CallerCancellation.TimeoutOf(call);
+        var envelope = new Envelope { Inner = call.Request, Timeout = timeout, Call = call };
+        return Cancellation.SendAsync(call, envelope, async () =>
+        {
+            // The sender of a one-way call must learn of a refusal too.
+            await Runtime.InvokeMethodAsync(ReferenceTo(call), envelope, call.Options & ~InvokeMethodOptions.OneWay).ConfigureAwait(false);
+            return envelope.Response!;
+        });
     }
 
     // A silo that hosts MultiDc and enforces permissions disconnects a client that responds to anything but a grain.

@@ -15,13 +15,20 @@ internal sealed class Envelope : RequestBase, IOutgoingGrainCallFilter
     [Id(0)]
     public IInvokable Inner { get; init; } = null!;
 
+    /// <summary>A silo of 0.6.0 leaves it zero.</summary>
+    [Id(1)]
+    public TimeSpan Timeout { get; init; }
+
+    /// <summary>Null except in the sender's silo.</summary>
     [field: NonSerialized]
-    public TimeSpan? Timeout { get; init; }
+    public RelayedCall? Call { get; init; }
 
     [field: NonSerialized]
     public Response? Response { get; private set; }
 
-    public override bool IsCancellable => Inner.IsCancellable;
+    /// <summary>False unless the caller wants a cancellation, because the sender's silo may have <c>CancelRequestOnTimeout</c>.</summary>
+    public override bool IsCancellable =>
+        Inner.IsCancellable && Call is not { CancelsOnTimeout: false, Cancellation.IsCancellationRequested: false };
 
     async Task IOutgoingGrainCallFilter.Invoke(IOutgoingGrainCallContext context)
     {

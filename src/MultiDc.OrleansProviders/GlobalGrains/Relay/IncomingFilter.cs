@@ -4,6 +4,7 @@ using MultiDc.Client.Hosting;
 using MultiDc.Client.OrleansInternals;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.OrleansInternals;
+using Orleans.CodeGeneration;
 using Orleans.Metadata;
 using Orleans.Serialization.Invocation;
 
@@ -76,6 +77,11 @@ internal sealed class IncomingFilter(IServiceProvider services) : IIncomingGrain
             return context.Invoke();
         }
 
+        if ((envelope?.Timeout ?? context.Request.GetDefaultResponseTimeout()) is { } timeout && IsAwaited(context.Request))
+        {
+            ownership.NoteCallerTimeout(timeout);
+        }
+
         // Only a transactional call in an envelope has a sender that can retry it.
         return envelope is not null && OrleansTransactions.Describe(envelope.Inner) is { } call
             ? InvokeInTransactionAsync(context, ownership, call)
@@ -101,6 +107,10 @@ internal sealed class IncomingFilter(IServiceProvider services) : IIncomingGrain
             throw new UnauthorizedAccessException("Only a silo may wrap a request for a global grain.");
         }
     }
+
+    // A stream would wait for hours, but retries a delivery that was cut off.
+    private static bool IsAwaited(IInvokable request) =>
+        (request is not IRequest call || (call.Options & InvokeMethodOptions.OneWay) == 0) && !StreamGrains.IsDelivery(request);
 
     // The application's filters are skipped, because they may demand a user.
     private static async Task ServePeerAsync(IIncomingGrainCallContext context)
@@ -169,7 +179,8 @@ internal sealed class IncomingFilter(IServiceProvider services) : IIncomingGrain
         else
         {
             // Outside this grain, the message has a client's id as its sender, in case the receiver ignores the original caller.
-            context.Response = await Task.Run(() => Router.RouteAsync(call));
+            var routed = Task.Run(() => Router.RouteAsync(call));
+            context.Response = call.IsOneWay ? OneWayCalls.Watch(routed, call, services) : await routed;
         }
     }
 }

@@ -5,9 +5,11 @@ namespace MultiDc.OrleansProviders.GlobalGrains.Relay;
 
 /// <summary>
 /// Keeps a stopping silo's lease and links until the calls that pass through it have ended. Orleans waits only for the silo's own grains.
-/// Nobody else waits for one-way calls, which include the votes of transactions.
+/// A call that another silo awaits has its own timeout, within the host's. The others get a few seconds, because nobody else waits for
+/// one-way calls, which include the votes of transactions.
 /// </summary>
-internal sealed partial class LastCalls(LocalSilo silo, CallRouter router, ClusterDelivery delivery, ILogger<LastCalls> logger)
+internal sealed partial class LastCalls(
+    LocalSilo silo, CallRouter router, ClusterDelivery delivery, RelayListener listener, ILogger<LastCalls> logger)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan PollPause = TimeSpan.FromMilliseconds(20);
@@ -15,9 +17,10 @@ internal sealed partial class LastCalls(LocalSilo silo, CallRouter router, Clust
     public async Task WaitAsync(CancellationToken cancellationToken)
     {
         var beganAt = silo.Time.GetTimestamp();
-        while ((router.HasOpenCalls || delivery.HasOpenCalls) && !cancellationToken.IsCancellationRequested)
+        listener.RefuseDetours();
+        while ((listener.HasAwaitedCalls || router.HasOpenCalls || delivery.HasOpenCalls) && !cancellationToken.IsCancellationRequested)
         {
-            if (silo.Time.GetElapsedTime(beganAt) >= Patience)
+            if (!listener.HasAwaitedCalls && silo.Time.GetElapsedTime(beganAt) >= Patience)
             {
                 LogAbandoned(logger, Patience.TotalSeconds);
                 return;

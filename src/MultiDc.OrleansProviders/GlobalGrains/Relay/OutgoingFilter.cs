@@ -1,6 +1,5 @@
 using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using MultiDc.OrleansProviders.GlobalGrains.Core;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.OrleansInternals;
@@ -11,7 +10,7 @@ using Orleans.Serialization.Invocation;
 namespace MultiDc.OrleansProviders.GlobalGrains.Relay;
 
 /// <summary>The last outgoing filter of silos and clients. It asks for other services late, because they need the filters.</summary>
-internal sealed partial class OutgoingFilter(IServiceProvider services, MessagingOptions messaging) : IOutgoingGrainCallFilter
+internal sealed class OutgoingFilter(IServiceProvider services, MessagingOptions messaging) : IOutgoingGrainCallFilter
 {
     /// <summary>In the request context: the revision of a switch that waits for this call chain.</summary>
     public const string SwitchKey = "multidc.switch";
@@ -136,18 +135,31 @@ internal sealed partial class OutgoingFilter(IServiceProvider services, Messagin
         }
     }
 
-    private RelayedCall Describe(IOutgoingGrainCallContext context, CancellationToken cancellation) => new RelayedCall
+    private RelayedCall Describe(IOutgoingGrainCallContext context, CancellationToken cancellation)
     {
-        Target = context.TargetId,
-        Interface = context.InterfaceType,
-        Options = OptionsOf(context.Request),
-        Request = context.Request,
-        Context = [.. RequestContext.Entries],
-        Version = (context.Grain as GrainReference)?.InterfaceVersion ?? 0,
-        Caller = isSilo ? Contexts?.GrainContext.GrainId : null,
-        Source = SourceOf(context),
-        RoutingTimeout = StreamGrains.IsDelivery(context.Request) ? messaging.ResponseTimeout : null,
-    }.Begin(context.Request.GetDefaultResponseTimeout() ?? messaging.ResponseTimeout, Time, cancellation);
+        var isAwaited = !IsOneWay(context.Request);
+        var call = new RelayedCall
+        {
+            Target = context.TargetId,
+            Interface = context.InterfaceType,
+            Options = OptionsOf(context.Request),
+            Request = context.Request,
+            Context = [.. RequestContext.Entries],
+            Version = (context.Grain as GrainReference)?.InterfaceVersion ?? 0,
+            Caller = isSilo ? Contexts?.GrainContext.GrainId : null,
+            Source = SourceOf(context),
+            RoutingTimeout = StreamGrains.IsDelivery(context.Request) ? messaging.ResponseTimeout : null,
+            WaitsForAcknowledgement = isAwaited && messaging.WaitForCancellationAcknowledgement,
+
+            // With the second option, Orleans cancels a call that has timed out at its next status update. Those are not relayed.
+            CancelsOnTimeout = isAwaited && (messaging.CancelRequestOnTimeout || messaging.CancelUnknownRequestOnStatusUpdate),
+        };
+
+        // Orleans checks the token of a one-way call only before it sends the call.
+        cancellation.ThrowIfCancellationRequested();
+        var timeout = context.Request.GetDefaultResponseTimeout() ?? messaging.ResponseTimeout;
+        return call.Begin(timeout, Time, isAwaited ? cancellation : CancellationToken.None);
+    }
 
     private async Task RelayAsync(IOutgoingGrainCallContext context, RelayedCall call)
     {
@@ -177,8 +189,7 @@ internal sealed partial class OutgoingFilter(IServiceProvider services, Messagin
     {
         if (IsOneWay(call.Request))
         {
-            SendOneWayAsync(call, context.MethodName).Ignore();
-            context.Response = Response.Completed;
+            context.Response = OneWayCalls.Watch(SendAsync(call), call, services);
         }
         else
         {
@@ -210,19 +221,4 @@ internal sealed partial class OutgoingFilter(IServiceProvider services, Messagin
             return await Delivery.SendPlainAsync(call);
         }
     }
-
-    private async Task SendOneWayAsync(RelayedCall call, string method)
-    {
-        try
-        {
-            await SendAsync(call);
-        }
-        catch (Exception exception)
-        {
-            LogOneWayFailed(services.GetRequiredService<ILogger<OutgoingFilter>>(), method, call.Target, exception.Message);
-        }
-    }
-
-    [LoggerMessage(6357, LogLevel.Warning, "The one-way call {Method} to {Grain} has failed: {Reason}")]
-    private static partial void LogOneWayFailed(ILogger logger, string method, GrainId grain, string reason);
 }

@@ -90,12 +90,17 @@ internal sealed class RelayLink(SiloRecord peer, RelayIdentity identity, Func<st
     {
         try
         {
-            return await answer.WaitAsync(call.Remaining, call.Cancellation).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException)
-        {
-            connection!.TrySend(new(FrameKind.Cancel, number, 0, []));
-            throw;
+            await ((Task)answer).WaitAsync(call.Remaining, call.Cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!answer.IsCompleted && call.Cancellation.IsCancellationRequested)
+            {
+                connection!.TrySend(new(FrameKind.Cancel, number, 0, []));
+                if (!call.WaitsForAcknowledgement)
+                {
+                    throw new OperationCanceledException(call.Cancellation);
+                }
+            }
+
+            return await answer.WaitAsync(call.Remaining).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {

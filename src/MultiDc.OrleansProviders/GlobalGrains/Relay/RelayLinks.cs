@@ -39,7 +39,7 @@ internal sealed partial class RelayLinks(
             return new(null, DescribeRefusal(detour ?? peer, link), IsUnreachable: true);
         }
 
-        using var span = GlobalGrainMetrics.Spans.StartActivity("relay", ActivityKind.Client)?.SetTag("multidc.cluster", peer.Cluster);
+        using var span = StartSpan(call)?.SetTag("multidc.cluster", peer.Cluster);
         metrics.RelayedCalls.Add(1);
         var answer = await sent.ConfigureAwait(false) ?? LostOn(detour ?? peer, link);
         if (answer.Kind == FrameKind.Lost)
@@ -86,7 +86,10 @@ internal sealed partial class RelayLinks(
             }
 
             var link = Open(peer);
-            var limits = new RelayedCall().Begin(TimeSpan.FromMilliseconds(frame.TimeoutMilliseconds), cancellation);
+
+            // Only the caller decides whether it still wants the answer after a cancellation.
+            var limits = new RelayedCall { WaitsForAcknowledgement = true }
+                .Begin(TimeSpan.FromMilliseconds(frame.TimeoutMilliseconds), cancellation);
             if (!link.IsAnswering || link.TrySend(forwarded.Kind, limits, forwarded.Body) is not { } sent)
             {
                 return Frame.OfReason(FrameKind.Refusal, DescribeRefusal(peer, link));
@@ -98,13 +101,35 @@ internal sealed partial class RelayLinks(
         {
             return Frame.OfReason(FrameKind.Refusal, malformed.Message);
         }
-        catch (Exception exception) when (exception is TimeoutException or OperationCanceledException)
+        catch (TimeoutException)
         {
-            return Frame.OfReason(FrameKind.Lost, "the silo that forwarded the call got no response in time");
+            // This can overtake the caller's own timeout, so it must look the same.
+            var timeout = new TimeoutException("The silo that forwarded the call has no response in time. The call may have run.");
+            return new(FrameKind.Response, 0, 0, serializer.SerializeToArray(Response.FromException(timeout)));
         }
     }
 
     public void Dispose() => ended.Cancel();
+
+    // A gateway has no span of its own, because the application's filters skip it. A call outside any trace starts none.
+    private static Activity? StartSpan(RelayedCall call)
+    {
+        if (!GlobalGrainMetrics.Spans.HasListeners())
+        {
+            return null;
+        }
+
+        var parent = Activity.Current is null ? FindTraceOf(call) : default;
+        var hasParent = Activity.Current is not null || parent != default;
+        return hasParent ? GlobalGrainMetrics.Spans.StartActivity("relay", ActivityKind.Client, parent) : null;
+    }
+
+    private static ActivityContext FindTraceOf(RelayedCall call)
+    {
+        return ActivityContext.TryParse(Entry("traceparent"), Entry("tracestate"), isRemote: true, out var parent) ? parent : default;
+
+        string? Entry(string key) => Array.Find(call.Context, one => one.Key == key).Value as string;
+    }
 
     private static Frame LostOn(SiloRecord peer, RelayLink link) =>
         Frame.OfReason(FrameKind.Lost, $"the link to cluster '{peer.Cluster}' has ended: {link.Failure}");

@@ -28,13 +28,21 @@ internal sealed partial class RelayListener(
     private static readonly TimeSpan OpenEndedCall = TimeSpan.FromHours(1);
     private static readonly TimeSpan OpenEndedHold = TimeSpan.FromSeconds(10);
 
+    // Deliveries and one-way calls have more time than this.
+    private static readonly TimeSpan LongestAwaitedCall = RelayedCall.OneWayTimeout / 2;
+
     private readonly CancellationTokenSource ended = new();
     private readonly ConcurrentDictionary<Task, bool> connections = new();
     private TcpListener? listener;
     private volatile bool isStopped;
+    private volatile bool refusesDetours;
+    private int awaitedCalls;
     private int handshakes;
     private long receivedBytes;
     private long? warnedAt;
+
+    /// <summary>True while a caller in another silo waits for an answer from this one.</summary>
+    public bool HasAwaitedCalls => Volatile.Read(ref awaitedCalls) > 0;
 
     public void Start()
     {
@@ -42,6 +50,11 @@ internal sealed partial class RelayListener(
         try
         {
             listener = new(endpoint);
+            if (endpoint.Address.Equals(IPAddress.IPv6Any))
+            {
+                listener.Server.DualMode = true;
+            }
+
             listener.Start();
         }
         catch (SocketException exception)
@@ -59,6 +72,9 @@ internal sealed partial class RelayListener(
         var advertised = options.Value.AdvertisedRelayEndpoint ?? (isNamed ? bound : new(silo.SiloAddress.Endpoint.Address, bound.Port));
         return new(lease, silo.ClusterId, silo.SiloAddress.ToParsableString(), $"{advertised}", identity.Hash);
     }
+
+    /// <summary>A stopping silo refuses the calls to its own cluster anyway.</summary>
+    public void RefuseDetours() => refusesDetours = true;
 
     /// <summary>Takes no new links, and waits until the other silos have closed theirs.</summary>
     public Task StopAsync()
@@ -128,7 +144,21 @@ internal sealed partial class RelayListener(
             }
             else if (frame.Kind != FrameKind.Heartbeat)
             {
-                AnswerAsync(frame).Ignore();
+                CountAsync(frame).Ignore();
+            }
+        }
+
+        async Task CountAsync(Frame frame)
+        {
+            var awaited = frame.TimeoutMilliseconds <= LongestAwaitedCall.TotalMilliseconds ? 1 : 0;
+            Interlocked.Add(ref awaitedCalls, awaited);
+            try
+            {
+                await AnswerAsync(frame);
+            }
+            finally
+            {
+                Interlocked.Add(ref awaitedCalls, -awaited);
             }
         }
 
@@ -159,7 +189,9 @@ internal sealed partial class RelayListener(
             var cancellation = (running[frame.Number] = new()).Token;
             if (frame.Kind == FrameKind.Forward)
             {
-                return await links.ForwardAsync(frame, cancellation);
+                return refusesDetours
+                    ? Frame.OfReason(FrameKind.Refusal, "the silo that would forward the call is stopping")
+                    : await links.ForwardAsync(frame, cancellation);
             }
 
             var attempt = await RunAsync(frame, cancellation);

@@ -15,6 +15,9 @@ internal readonly record struct Attempt(Response? Response, string Refusal = "",
 [GenerateSerializer, Alias("MultiDc.RelayedCall")]
 internal sealed class RelayedCall
 {
+    /// <summary>How long a silo waits for the answer to a one-way call. It must not count as an open-ended call at the receiver.</summary>
+    public static readonly TimeSpan OneWayTimeout = TimeSpan.FromHours(1);
+
     [Id(0)]
     public GrainId Target { get; init; }
 
@@ -58,6 +61,16 @@ internal sealed class RelayedCall
     [Id(11)]
     public GrainId? Caller { get; init; }
 
+    /// <summary>The caller wants the method's own outcome after a cancellation. A process of 0.6.0 leaves it false.</summary>
+    [Id(12)]
+    public bool WaitsForAcknowledgement { get; init; }
+
+    /// <summary>The caller wants the method to be cancelled when the call's time is up. A process of 0.6.0 leaves it false.</summary>
+    [Id(13)]
+    public bool CancelsOnTimeout { get; init; }
+
+    public bool IsOneWay => (Options & InvokeMethodOptions.OneWay) != 0;
+
     [field: NonSerialized]
     public CallSource Source { get; init; }
 
@@ -66,7 +79,7 @@ internal sealed class RelayedCall
 
     /// <summary>Limits the search for the target, if the call itself may take much longer.</summary>
     [field: NonSerialized]
-    public TimeSpan? RoutingTimeout { get; init; }
+    public TimeSpan? RoutingTimeout { get; set; }
 
     public TimeSpan RemainingToRoute => RoutingTimeout < Timeout ? RoutingTimeout.Value - Time.GetElapsedTime(BeganAt) : Remaining;
 
@@ -108,7 +121,16 @@ internal sealed class RelayedCall
         Context = [.. RequestContext.Entries],
         Version = Version,
         Caller = sender,
-    }.Begin(Remaining, Time, Cancellation);
+        WaitsForAcknowledgement = WaitsForAcknowledgement,
+        CancelsOnTimeout = CancelsOnTimeout,
+    }.Begin(Remaining, Time, IsOneWay ? CancellationToken.None : Cancellation);
+
+    /// <summary>The timeout of a one-way call limits only the search for its target. A refusal can still arrive much later.</summary>
+    public void LimitOnlyRouting()
+    {
+        RoutingTimeout = Timeout;
+        Timeout = OneWayTimeout;
+    }
 
     /// <summary>Starts the call's time in this process.</summary>
     public RelayedCall Begin(TimeSpan timeout, CancellationToken cancellation) => Begin(timeout, TimeProvider.System, cancellation);
