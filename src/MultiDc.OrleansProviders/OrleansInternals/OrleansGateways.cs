@@ -20,7 +20,7 @@ internal static class OrleansGateways
     public static SiloAddress? FindStoppingGateway(IGrainCallContext call) =>
         call.InterfaceName == Observer.FullName && call.MethodName == StopSending.Name ? (SiloAddress?)call.Request.GetArgument(0) : null;
 
-    /// <summary>Replaces the client's list until its next refresh. Connections to stopping gateways stay open for their responses.</summary>
+    /// <summary>Replaces the client's list until its next refresh. Connections to stopping gateways stay open.</summary>
     public static Task UseOnlyAsync(IServiceProvider services, Uri[] gateways) => (Task)Update.Invoke(
         services.GetRequiredService(Manager.Type), gateways.Select(static one => one.ToGatewayAddress()).ToList(), TimeSpan.Zero)!;
 
