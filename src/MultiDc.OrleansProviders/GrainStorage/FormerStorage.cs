@@ -22,17 +22,19 @@ internal sealed class FormerStorage(IServiceProvider services, IGrainStorage sou
             return null;
         }
 
-        var content = serializer.Serialize(first.State);
-        if (content.ToMemory().Length is var length && length > LargeState.MaxBytes)
+        try
+        {
+            var content = serializer.Serialize(first.State);
+            _ = serializer.Deserialize<T>(content);
+            return content;
+        }
+        catch (StateTooLargeException tooLarge)
         {
             throw new MultiDcRejectedException(
                 RejectionReason.InvalidArgument,
-                $"The state '{stateName}' of grain {grainId} has {length} bytes; at most {LargeState.MaxBytes} are allowed. "
+                $"The state '{stateName}' of grain {grainId} {tooLarge.Message} "
                 + "Split it, or set a GrainStorageSerializer that writes less.");
         }
-
-        _ = serializer.Deserialize<T>(content);
-        return content;
     }
 
     /// <summary>The same for a state whose type is known only at run time.</summary>

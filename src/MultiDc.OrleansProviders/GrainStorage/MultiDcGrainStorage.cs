@@ -298,17 +298,19 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
     /// <summary>The bytes of a state. It throws if they cannot be stored, and makes no call to MultiDc.</summary>
     private ReadOnlyMemory<byte> Serialize<T>(string stateName, GrainId grainId, T state)
     {
-        var content = Serializer.Serialize(state).ToMemory();
-        metrics.StateBytes.Record(content.Length);
-        if (content.Length > LargeState.MaxBytes)
+        try
         {
-            var detail = $"the state of grain {grainId} has {content.Length} bytes; at most {LargeState.MaxBytes} are allowed. "
+            var content = Serializer.Serialize(state).ToMemory();
+            metrics.StateBytes.Record(content.Length);
+            return content;
+        }
+        catch (StateTooLargeException tooLarge)
+        {
+            var detail = $"the state of grain {grainId} {tooLarge.Message} "
                 + "Split it into several states or grains, or set a GrainStorageSerializer that writes less";
             throw new Rejected(RejectionReason.InvalidArgument, detail)
                 .ToException(options.Keyspace, connection.Keys.State(grainId, stateName));
         }
-
-        return content;
     }
 
     private void Fill<T>(IGrainState<T> grainState, StateETag etag, ReadOnlyMemory<byte> content)

@@ -17,10 +17,10 @@ public sealed class MultiDcStorageOptions : MultiDcProviderOptions, IStorageProv
     public GrainStateFormat StateFormat { get; set; }
 
     /// <summary>
-    /// True refuses a write if the state would read back with any difference. Default: false, which refuses it only if data would be lost,
-    /// and logs a warning for other differences, such as a value that your JSON converter rounds.
+    /// Default: true, which refuses a write if the state would read back with a difference that no converter of yours has made. False
+    /// refuses it only if a public or marked member would lose data, and logs a warning for other differences.
     /// </summary>
-    public bool StrictStateChecks { get; set; }
+    public bool StrictStateChecks { get; set; } = true;
 
     /// <summary>
     /// The name of the grain storage that had the state until now. A state that MultiDc does not have is copied from there when it is first

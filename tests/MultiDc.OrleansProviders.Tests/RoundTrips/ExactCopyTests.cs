@@ -119,7 +119,9 @@ public sealed class ExactCopyTests : StoredStateTests
         var text = new string('a', 15 * 1024 * 1024);
         var read = await RoundTripAsync(Json, new Dictionary<string, string> { ["$id"] = text });
         Assert.True(text == read["$id"]);
-        Assert.EndsWith("a\uFFFD", (await RoundTripAsync(Json, new List<string> { text + "\uD83D" }))[0], StringComparison.Ordinal);
+        List<string> broken = [text + "\uD83D"];
+        await Assert.ThrowsAsync<MultiDcRejectedException>(() => RoundTripAsync(Json, broken));
+        Assert.EndsWith("a\uFFFD", (await RoundTripAsync(Lenient, broken))[0], StringComparison.Ordinal);
         Assert.Single(Log.Of(DifferenceEvent));
     }
 
@@ -133,30 +135,27 @@ public sealed class ExactCopyTests : StoredStateTests
     }
 
     [Fact]
-    public async Task A_change_by_a_converter_is_logged_once_and_refused_by_strict_checks()
+    public async Task A_change_by_a_converter_is_accepted_and_logged_once()
     {
         var state = new Confidential { Pin = " 1" };
         await RoundTripAsync(Json, state);
         await RoundTripAsync(Json, state);
         Assert.Contains("State.Pin is changed by its JSON converter", Assert.Single(Log.Of(DifferenceEvent)), StringComparison.Ordinal);
-
-        var refusal = await Assert.ThrowsAsync<MultiDcRejectedException>(() => RoundTripAsync(Strict, state));
-        Assert.Contains("State.Pin", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_number_declared_as_object_is_always_widened_unless_checks_are_strict()
+    public async Task A_number_declared_as_object_keeps_its_type_unless_checks_are_lenient()
     {
-        Assert.Equal([5L], await RoundTripAsync(Json, new List<object> { 5 }));
-        Assert.Equal([5L, Guid.Empty], await RoundTripAsync(Json, new List<object> { 5, Guid.Empty }));
+        Assert.Equal([5, Mood.Glad], await RoundTripAsync(Json, new List<object> { 5, Mood.Glad }));
+        Assert.Equal([5L], await RoundTripAsync(Lenient, new List<object> { 5 }));
+        Assert.Equal([5L, Guid.Empty], await RoundTripAsync(Lenient, new List<object> { 5, Guid.Empty }));
         Assert.Single(Log.Of(DifferenceEvent));
-        Assert.Equal([5, Mood.Glad], await RoundTripAsync(Strict, new List<object> { 5, Mood.Glad }));
     }
 
     internal sealed class Sample
     {
         private int visits;
-        private string? hidden;
+        private string? password;
 
         public ReadOnlyMemory<byte> Bytes { get; set; }
 
@@ -175,7 +174,7 @@ public sealed class ExactCopyTests : StoredStateTests
         public Dictionary<string, Index> Positions { get; set; } = [];
 
         [JsonIgnore]
-        public string? Password { get => hidden; set => hidden = value?.Trim(); }
+        public string? Password { get => password; set => password = value?.Trim(); }
 
         public static Sample Create()
         {

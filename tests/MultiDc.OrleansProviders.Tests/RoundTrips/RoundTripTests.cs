@@ -96,7 +96,7 @@ public sealed class RoundTripTests : ProviderTests
         (state.Self, state.Unordered) = (state, new(1, 5000));
         Assert.All(Enumerable.Range(0, 100), number => Assert.True(state.Unordered.TryAdd($"{number}", number)));
         var read = await RoundTripAsync(state);
-        Assert.Equal((1, 5L, 100, mail), (Assert.Single(read.Exposed), (long)read.Boxed["INT"], read.Unordered.Count, read.Mail));
+        Assert.Equal((1, 5, 100, mail), (Assert.Single(read.Exposed), (int)read.Boxed["INT"], read.Unordered.Count, read.Mail));
         Assert.Same(read, read.Self);
         Assert.Null((await RoundTripAsync(new Guarded())).Name);
     }

@@ -24,15 +24,18 @@ public sealed class StatePageTests : StoredStateTests
     }
 
     [Fact]
-    public async Task Strict_checks_keep_the_type_of_a_number()
+    public async Task Lenient_checks_store_a_state_that_would_be_refused()
     {
-        var strict = Silo(static silo =>
+        var lenient = Silo(static silo =>
         {
-            #region strict
-            silo.AddMultiDcGrainStorageAsDefault(options => options.StrictStateChecks = true);
+            #region lenient
+            silo.AddMultiDcGrainStorageAsDefault(options => options.StrictStateChecks = false);
             #endregion
         });
-        Assert.IsType<int>(Assert.Single(await RoundTripAsync(strict, new List<object> { 1 })));
+        var state = new LimitTests.Hiding(new Random(7)) { Name = "Ada" };
+        await Assert.ThrowsAsync<MultiDcRejectedException>(() => RoundTripAsync(Json, state));
+        Assert.Equal("Ada", (await RoundTripAsync(lenient, state)).Name);
+        Assert.Contains("State.hidden", Assert.Single(Log.Of(DifferenceEvent)), StringComparison.Ordinal);
     }
 
     [Fact]

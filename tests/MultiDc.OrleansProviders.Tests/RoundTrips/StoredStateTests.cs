@@ -17,7 +17,7 @@ public abstract class StoredStateTests : ProviderTests
 
     protected IServiceProvider Binary => field ??= SiloWith(static options => options.StateFormat = GrainStateFormat.Binary);
 
-    protected IServiceProvider Strict => field ??= SiloWith(static options => options.StrictStateChecks = true);
+    protected IServiceProvider Lenient => field ??= SiloWith(static options => options.StrictStateChecks = false);
 
     /// <summary>Orleans' own JSON serializer, which an application may use to read the stored bytes.</summary>
     protected IGrainStorageSerializer OfOrleans => Json.GetRequiredService<IGrainStorageSerializer>();

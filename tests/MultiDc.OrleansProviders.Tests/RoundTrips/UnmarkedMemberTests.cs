@@ -12,16 +12,35 @@ public sealed class UnmarkedMemberTests : StoredStateTests
     internal interface IRule;
 
     [Fact]
-    public async Task The_private_fields_of_a_generated_class_and_its_base_are_not_stored()
+    public Task The_private_fields_of_a_generated_class_and_its_base_are_stored()
     {
         var account = new Account();
-        account.Raise("secret");
-        await CheckAsync(account, static read => Assert.Equal(0, read.CountPending()));
-        Assert.DoesNotContain("secret", await StoredAsync(), StringComparison.Ordinal);
+        account.Raise("opened");
+        account.Grant(70);
+        return CheckAsync(account, static read => Assert.Equal((1, 70), (read.CountPending(), read.Limit)));
     }
 
     [Fact]
-    public Task A_one_time_setup_runs_again_after_a_read()
+    public async Task A_flag_is_stored_whichever_methods_use_it()
+    {
+        var (coupon, marked) = (new Coupon(), new MarkedCoupon());
+        Assert.True(coupon.TryUse() && marked.TryUse());
+        await CheckAsync(coupon, static read => Assert.False(read.TryUse()));
+        await CheckAsync(marked, static read => Assert.False(read.TryUse()));
+    }
+
+    [Fact]
+    public async Task A_private_generator_or_a_replaced_delegate_is_refused()
+    {
+        await RequireRefusalAsync(new Dice().Roll(), "State.random");
+        var pricing = new Pricing();
+        await CheckAsync(pricing, static read => Assert.Equal(1, read.Price()));
+        pricing.Use(static () => 2);
+        await RequireRefusalAsync(pricing, "State.rule");
+    }
+
+    [Fact]
+    public Task A_one_time_setup_with_an_ignored_flag_runs_again_after_a_read()
     {
         var watched = new Watched();
         watched.Add();
@@ -45,15 +64,19 @@ public sealed class UnmarkedMemberTests : StoredStateTests
     }
 
     [Fact]
-    public Task A_disposable_object_keeps_its_data() =>
-        CheckAsync(new Customer { Cart = { Items = 3 } }, static read => Assert.Equal(3, read.Cart.Items));
+    public async Task A_disposable_object_keeps_its_data()
+    {
+        var customer = new Customer { Cart = { Items = 3 } };
+        customer.Saved().Items = 4;
+        await CheckAsync(customer, static read => Assert.Equal((3, 4), (read.Cart.Items, read.Saved().Items)));
+    }
 
     [Fact]
-    public Task A_strategy_that_cannot_be_stored_does_not_fail_the_write()
+    public Task A_strategy_that_cannot_be_stored_is_refused()
     {
         var customer = new Customer();
         customer.Use(new Rule(static () => 1));
-        return CheckAsync(customer, static read => Assert.Null(read.Rule));
+        return RequireRefusalAsync(customer, "State.rule");
     }
 
     [Fact]
@@ -67,21 +90,75 @@ public sealed class UnmarkedMemberTests : StoredStateTests
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    public async Task A_computed_initial_value_is_kept_and_a_literal_follows_the_code(int bytes)
+    public async Task A_property_without_a_setter_keeps_its_stored_value(int bytes)
     {
         configuredRate = 1;
         await RoundTripAsync(Json, new Positional<Plan, Memory<byte>>(new(), new byte[bytes]));
         await StoreAsync((await StoredAsync()).Replace("current", "earlier", StringComparison.Ordinal));
         configuredRate = 2;
         var read = await ReadAsync<Positional<Plan, Memory<byte>>>(Json);
-        Assert.Equal((1, "current"), (read.A.Rate, read.A.Edition));
+        Assert.Equal((1, "earlier"), (read.A.Rate, read.A.Edition));
     }
 
     private async Task CheckAsync<T>(T state, Action<T> check)
     {
+        check(await RoundTripAsync(Binary, state));
         check(await RoundTripAsync(Json, state));
         check((await RoundTripAsync(Json, new Positional<T, Memory<byte>>(state, new byte[1]))).A);
         Assert.Contains("/*exact3", await StoredAsync(), StringComparison.Ordinal);
+    }
+
+    private async Task RequireRefusalAsync<T>(T state, string member)
+    {
+        var refusal = await Assert.ThrowsAsync<MultiDcRejectedException>(() => RoundTripAsync(Json, state));
+        Assert.Contains(member, refusal.Message, StringComparison.Ordinal);
+    }
+
+    internal class Coupon
+    {
+        private bool used;
+
+        public string Code { get; set; } = "";
+
+        public bool TryUse()
+        {
+            if (used)
+            {
+                return false;
+            }
+
+            used = true;
+            return true;
+        }
+    }
+
+    [GenerateSerializer]
+    internal sealed class MarkedCoupon : Coupon
+    {
+        [Id(0)]
+        public int Percent { get; set; }
+    }
+
+    internal sealed class Dice
+    {
+        private readonly Random random = new(7);
+
+        public int Last { get; set; }
+
+        public Dice Roll()
+        {
+            Last = random.Next();
+            return this;
+        }
+    }
+
+    internal sealed class Pricing
+    {
+        private Func<int> rule = static () => 1;
+
+        public int Price() => rule();
+
+        public void Use(Func<int> chosen) => rule = chosen;
     }
 
     internal abstract class AggregateRoot
@@ -98,10 +175,17 @@ public sealed class UnmarkedMemberTests : StoredStateTests
     {
         [Id(0)]
         public int Balance { get; set; }
+
+#pragma warning disable ORLEANS0004 // It has no [Id] on purpose.
+        public int Limit { get; private set; }
+#pragma warning restore ORLEANS0004
+
+        public void Grant(int limit) => Limit = limit;
     }
 
     internal sealed class Watched
     {
+        [JsonIgnore]
         private bool isSubscribed;
 
         public ObservableCollection<int> Items { get; set; } = [];
@@ -125,6 +209,8 @@ public sealed class UnmarkedMemberTests : StoredStateTests
     {
         [JsonIgnore]
         private readonly HashSet<int> index = [];
+
+        [JsonIgnore]
         private int indexed;
 
         public List<int> Items { get; set; } = [];
@@ -159,11 +245,14 @@ public sealed class UnmarkedMemberTests : StoredStateTests
 
     internal sealed class Customer
     {
+        private readonly Basket saved = new();
         private IRule? rule;
 
         public Basket Cart { get; } = new();
 
         public IRule? Rule => rule;
+
+        public Basket Saved() => saved;
 
         public void Use(IRule chosen) => rule = chosen;
     }

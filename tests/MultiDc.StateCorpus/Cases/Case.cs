@@ -10,13 +10,16 @@ internal abstract class Case(string name)
     /// <summary>The member that a refusal must name, or an empty string for the state itself. If null, JSON must accept it.</summary>
     public string? RefusableMember { get; set; }
 
+    /// <summary>True if a part that the case does not observe cannot be stored. Releases accepted the state and lost that part.</summary>
+    public bool HasUnstorablePart { get; set; }
+
     /// <summary>True if the binary format must accept the object.</summary>
     public bool IsRequiredInBinary { get; set; }
 
     /// <summary>True if a put must accept the object.</summary>
     public bool IsRequiredAsValue { get; set; }
 
-    /// <summary>True if the observation includes a harmless difference. It must still be no worse than in any release.</summary>
+    /// <summary>True if the observation of a typed value includes a harmless difference. Grain state must never differ.</summary>
     public bool MayDiffer { get; set; }
 
     /// <summary>True if the observation includes something that the manual says a typed value does not keep.</summary>
@@ -29,6 +32,12 @@ internal abstract class Case(string name)
     public bool IsLarge { get; set; }
 
     public string? SmallerCase { get; set; }
+
+    public void MarkUnstorable(string member)
+    {
+        RefusableMember = member;
+        HasUnstorablePart = true;
+    }
 
     public bool MayBeRefused(StoredAs format) => format switch
     {

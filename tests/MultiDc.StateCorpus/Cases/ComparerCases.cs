@@ -79,7 +79,8 @@ internal static class ComparerCases
         Assigned(corpus, "ImmutableHashSet", () => ImmutableHashSet.Create(IgnoreCase, "Ada"), v => v.Contains("ADA"));
         Assigned(corpus, "FrozenSet", () => FrozenSet.Create(IgnoreCase, "Ada"), v => v.Contains("ADA"));
         Assigned(corpus, "ordinal", () => new HashSet<string>(StringComparer.Ordinal) { "Ada" }, v => v.Contains("ADA"));
-        corpus.Member("comparer/assigned/custom-listed", () => new HashSet<string>(new SameLength()) { "Ada" }, AnyOrder);
+        corpus.Member("comparer/assigned/custom-listed", () => new HashSet<string>(new SameLength()) { "Ada" }, AnyOrder)
+            .MarkUnstorable(Corpus.Payload);
         corpus.Root(
             "comparer/assigned/HashSet",
             () => new HashSet<string>(IgnoreCase) { "Ada" },

@@ -94,7 +94,7 @@ internal static class GeneratedClassCases
         corpus.Add(
             "generated/injected",
             services => new Busy { Name = "Ada" }.After(v => v.Attach(services, services.GetRequiredService<ILogger<Busy>>())),
-            v => Print(v.Name));
+            v => Print(v.Name)).MarkUnstorable("services");
         corpus.Add("generated/ignored", () => new Busy { Name = "Ada", Scratch = 3 }, v => Print(v.Name));
         corpus.Add("generated/computed", () => new Computing { Items = [1, 2] }, v => $"{v.Sum} | {InOrder(v.Doubled)}");
         corpus.Add(

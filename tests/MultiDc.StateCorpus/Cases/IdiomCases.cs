@@ -23,7 +23,8 @@ internal static class IdiomCases
         Both(corpus, "idiom/setter-wires", () => new Wired { Source = Box.Of(3) }, v => Print(v.Read()));
         Both(corpus, "idiom/setter-indexes", () => new SetterIndexed { Names = ["a"] }, v => Print(v.Has("a")));
         Both(corpus, "idiom/constructor-captures", () => new Greeting("Ada"), v => v.Say());
-        Both(corpus, "idiom/pending-events", () => new Aggregate { Total = 1 }.After(v => v.Raise(new { A = 1 })), v => Print(v.Total));
+        Both(corpus, "idiom/pending-events", () => new Aggregate { Total = 1 }.After(v => v.Raise(new { A = 1 })), v => Print(v.Total))
+            .ForEach(one => one.MarkUnstorable("pending"));
         Both(corpus, "idiom/stopwatch", () => new Timed { Count = 1 }, v => $"{v.Count} | {v.IsBusy}");
         Both(corpus, "idiom/setter-stamps", () => new Touched { Name = "a" }, v => Print(v.Name));
         Both(
@@ -47,7 +48,8 @@ internal static class IdiomCases
         Both(corpus, "idiom/locks", () => new Busy { Name = "Ada" }, v => v.Greet("Hi"));
         Both(corpus, "idiom/message", () => new Invoice { Payments = { new Payment() }, Labels = { ["$id"] = "a" } }, Print);
         Both(corpus, "idiom/custom-comparer", () => new Ranking { Scores = { 1, 2 } }, v => InOrder(v.Scores));
-        Both(corpus, "idiom/assigned-comparer", () => new HashSet<string>(new SameLength()) { "a" }, AnyOrder);
+        Both(corpus, "idiom/assigned-comparer", () => new HashSet<string>(new SameLength()) { "a" }, AnyOrder)
+            .ForEach(one => one.MarkUnstorable(Corpus.Payload));
         Both(corpus, "idiom/comment", () => "*/ /* */", Print);
         Both(corpus, "idiom/long-in-object", () => (object)5L, v => Print(Cast<long>(v)));
         Both(corpus, "idiom/regex", () => new System.Text.RegularExpressions.Regex("a+"), v => Print(v.IsMatch("a")));

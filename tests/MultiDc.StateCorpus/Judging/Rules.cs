@@ -58,7 +58,7 @@ internal sealed class Rules(Case one, IEnumerable<Written> writes, IEnumerable<R
     private IEnumerable<Violation> CheckAccepted(Written write)
     {
         var own = Find(write.Writer, write.Writer);
-        var mayDiffer = one.MayDiffer || (one.MayDifferAsValue && write.Writer.Setup.Format == StoredAs.Value);
+        var mayDiffer = (one.MayDiffer || one.MayDifferAsValue) && write.Writer.Setup.Format == StoredAs.Value;
         if (own.Observed is null || (own.Observed != write.Expected && !mayDiffer))
         {
             yield return new(Fault.SilentLoss, write.Writer, $"wrote <{write.Expected}>, {Describe(own)}");
@@ -128,7 +128,7 @@ internal sealed class Rules(Case one, IEnumerable<Written> writes, IEnumerable<R
         var today = release with { Version = RunOptions.Today };
         if (writes.Single(other => other.Writer == today).Failure is { } failure)
         {
-            if (worked)
+            if (worked && !(one.HasUnstorablePart && release.Setup.Format != StoredAs.Value))
             {
                 yield return new(Fault.Regression, release, $"today threw {failure}");
             }

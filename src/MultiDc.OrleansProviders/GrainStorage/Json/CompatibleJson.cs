@@ -37,10 +37,10 @@ internal sealed class CompatibleJson
             DefaultValueHandling = DefaultValueHandling.Include,
             NullValueHandling = NullValueHandling.Include,
         };
-        writing = new(complete) { ContractResolver = new WritingResolver(settings, includesHidden: false, probesSetters: true) };
-        writingHidden = new(complete) { ContractResolver = new WritingResolver(settings, includesHidden: true, probesSetters: false) };
-        reading = new(complete) { ContractResolver = new ReadingResolver(settings, runsCallbacks: true) };
-        readingWithoutCallbacks = new(complete) { ContractResolver = new ReadingResolver(settings, runsCallbacks: false) };
+        writing = new(complete) { ContractResolver = new WritingResolver(shapes, includesHidden: false, probesSetters: true) };
+        writingHidden = new(complete) { ContractResolver = new WritingResolver(shapes, includesHidden: true, probesSetters: false) };
+        reading = new(complete) { ContractResolver = new ReadingResolver(shapes, runsCallbacks: true) };
+        readingWithoutCallbacks = new(complete) { ContractResolver = new ReadingResolver(shapes, runsCallbacks: false) };
     }
 
     /// <summary>True if the serializer is Orleans' default, and the application has not changed how it treats members.</summary>
@@ -61,9 +61,13 @@ internal sealed class CompatibleJson
 
     /// <summary>
     /// The silo's settings, with the converters that <see cref="JsonConvert.DefaultSettings"/> adds, and with Orleans' own corrected.
+    /// Cycles are found by identity, because the <c>Equals</c> of a record would recurse through all that it refers to.
     /// </summary>
-    public static JsonSerializerSettings Adapt(JsonSerializerSettings settings) =>
-        new(settings) { Converters = [.. JsonSerializer.CreateDefault(settings).Converters.Select(Corrected)] };
+    public static JsonSerializerSettings Adapt(JsonSerializerSettings settings) => new(settings)
+    {
+        Converters = [.. JsonSerializer.CreateDefault(settings).Converters.Select(Corrected)],
+        EqualityComparer = ReferenceEqualityComparer.Instance,
+    };
 
     /// <summary>Writes format 2. It includes the non-public members with <c>[Id]</c> only if the state then reads back better.</summary>
     public Attempt Write(object? state, Type type)
@@ -78,8 +82,11 @@ internal sealed class CompatibleJson
         return withHidden.IsBetterThan(visible) ? withHidden : visible;
     }
 
-    public object? Read(ReadOnlyMemory<byte> content, Type type) =>
-        Read(content, type, content.Span is [CompleteMark, ..] ? reading : shapes.Settings);
+    public object? Read(ReadOnlyMemory<byte> content, Type type)
+    {
+        using var call = new JsonCall(shapes);
+        return Read(content, type, content.Span is [CompleteMark, ..] ? reading : shapes.Settings);
+    }
 
     private static JsonConverter Corrected(JsonConverter converter) => converter switch
     {
@@ -96,27 +103,25 @@ internal sealed class CompatibleJson
 
     private Attempt Write(object? state, Type type, bool includesHidden)
     {
+        using var call = new JsonCall(shapes);
+
         // If ordinary JSON fails, the exact copy either succeeds or reports the member and the reason.
         if (Contracts.TryGet(() => Serialize(state, type, includesHidden ? writingHidden : writing)) is not byte[] content)
         {
             return new(null, []);
         }
 
-        var attempt = new Attempt(content, []);
-        if (attempt.IsTooLarge)
-        {
-            return attempt;
-        }
-
         var differences = (List<Difference>?)Contracts.TryGet(() => ReadBack.Check(
             shapes, state, callbacks => Read(content, type, callbacks ? reading : readingWithoutCallbacks),
             member => includesHidden && IsHidden(member)));
-        return differences is null ? new(null, []) : new(content, differences);
+
+        // A field that only looked like its initial value needs an exact copy, because silos of 0.6.0 skip it here.
+        return differences is null || call.HasRestoredField ? new(null, []) : new(content, differences);
     }
 
     private byte[] Serialize(object? state, Type type, JsonSerializerSettings settings)
     {
-        using var stream = new MemoryStream();
+        using var stream = new SizeLimitedStream();
         stream.WriteByte(CompleteMark);
         using (var writer = new DepthLimitedWriter(new StreamWriter(stream, Utf8, bufferSize: 256, leaveOpen: true), settings.MaxDepth))
         {

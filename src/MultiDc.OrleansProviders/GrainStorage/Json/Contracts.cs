@@ -1,4 +1,5 @@
 using System.Collections;
+using MultiDc.OrleansProviders.GrainStorage.Serialization;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Serialization;
 
@@ -59,7 +60,7 @@ internal static class Contracts
         {
             return get();
         }
-        catch (Exception exception) when (exception is not OutOfMemoryException)
+        catch (Exception exception) when (StateTooLargeException.AllowsAnotherAttempt(exception))
         {
             // If its result matters, the check of each write reports that.
             return null;

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using MultiDc.OrleansProviders.GrainStorage.Serialization;
 using Newtonsoft.Json;
 
 namespace MultiDc.OrleansProviders.GrainStorage.Json;
@@ -16,6 +17,25 @@ internal sealed class DepthLimitedWriter(TextWriter text, int? maxDepth) : JsonT
     {
         RequireRoom();
         base.WriteStartArray();
+    }
+
+    // The base class may copy the whole text before it writes any of it.
+    public override void WriteValue(string? value)
+    {
+        StateTooLargeException.ThrowIfExceeded(value?.Length ?? 0);
+        base.WriteValue(value);
+    }
+
+    public override void WriteValue(byte[]? value)
+    {
+        StateTooLargeException.ThrowIfExceeded(value?.Length ?? 0);
+        base.WriteValue(value);
+    }
+
+    public override void WritePropertyName(string name, bool escape)
+    {
+        StateTooLargeException.ThrowIfExceeded(name.Length);
+        base.WritePropertyName(name, escape);
     }
 
     private void RequireRoom()

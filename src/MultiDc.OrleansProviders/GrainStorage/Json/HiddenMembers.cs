@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Runtime.Serialization;
+using MultiDc.OrleansProviders.GrainStorage.Serialization.Shapes;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Serialization;
 
@@ -53,11 +54,7 @@ internal static class HiddenMembers
         member.IsDefined(typeof(JsonIgnoreAttribute)) || member.IsDefined(typeof(System.Text.Json.Serialization.JsonIgnoreAttribute))
         || member.IsDefined(typeof(IgnoreDataMemberAttribute)) || member.IsDefined(typeof(NonSerializedAttribute));
 
-    public static bool IsBehindIgnoredProperty(MemberInfo member)
-    {
-        var name = member.Name.Replace(">k__BackingField", "", StringComparison.Ordinal).TrimStart('<', '_');
-        return Array.Exists(
-            member.DeclaringType!.GetProperties(ObjectFields.Declared),
-            property => property.Name.Equals(name, StringComparison.OrdinalIgnoreCase) && IsIgnored(property));
-    }
+    public static bool IsBehindIgnoredProperty(MemberInfo member) => Array.Exists(
+        member.DeclaringType!.GetProperties(ObjectFields.Declared),
+        property => IsIgnored(property) && MemberNames.IsBehind(member.Name, property.Name));
 }

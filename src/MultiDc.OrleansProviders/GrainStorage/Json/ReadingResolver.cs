@@ -8,7 +8,7 @@ using Newtonsoft.Json.Serialization;
 namespace MultiDc.OrleansProviders.GrainStorage.Json;
 
 /// <summary>Makes stored values override the initial values of members.</summary>
-internal sealed class ReadingResolver(JsonSerializerSettings settings, bool runsCallbacks) : NonBlockingResolver
+internal sealed class ReadingResolver(TypeShapes shapes, bool runsCallbacks) : NonBlockingResolver
 {
     protected override JsonObjectContract CreateObjectContract(Type objectType)
     {
@@ -34,11 +34,19 @@ internal sealed class ReadingResolver(JsonSerializerSettings settings, bool runs
                 property.ValueProvider = new ReflectionValueProvider(storage);
             }
 
-            if ((property.Converter ?? Contracts.ConverterOf(property.PropertyType!, settings)) is not { CanRead: true } converter)
+            if ((property.Converter ?? ConverterOf(property)) is not { CanRead: true } converter)
             {
                 property.ValueProvider = new Member(property, property.ValueProvider!);
             }
             else if (!needsArguments && property.NullValueHandling is null)
+            {
+                property.Converter = new NullOr(converter);
+            }
+        }
+
+        foreach (var property in InitialMembers.AddTo(contract, shapes))
+        {
+            if (ConverterOf(property) is { CanRead: true } converter)
             {
                 property.Converter = new NullOr(converter);
             }
@@ -51,6 +59,8 @@ internal sealed class ReadingResolver(JsonSerializerSettings settings, bool runs
 
         return contract;
     }
+
+    private JsonConverter? ConverterOf(JsonProperty property) => Contracts.ConverterOf(property.PropertyType!, shapes.Settings);
 
     // An earlier version of the class may have declared the member as nullable.
     private void TolerateNull(JsonProperty property, bool needsArguments)
@@ -65,7 +75,7 @@ internal sealed class ReadingResolver(JsonSerializerSettings settings, bool runs
 
         // For such a class, Newtonsoft.Json converts each value before it applies that setting.
         if (needsArguments && Contracts.Of(type) is JsonPrimitiveContract
-            && (property.Converter ?? Contracts.ConverterOf(type, settings)) is null)
+            && (property.Converter ?? Contracts.ConverterOf(type, shapes.Settings)) is null)
         {
             property.DefaultValue ??= Activator.CreateInstance(type);
             property.PropertyType = typeof(Nullable<>).MakeGenericType(type);
@@ -76,12 +86,11 @@ internal sealed class ReadingResolver(JsonSerializerSettings settings, bool runs
         property.DeclaringType!.GetMember(property.UnderlyingName!, ObjectFields.Declared) is [PropertyInfo { CanWrite: true } member]
         && (member.IsDefined(typeof(IdAttribute)) || IsPlainScalar(member));
 
-    // In a class that marks no members, each auto-property is state. Its initializer may give another value tomorrow.
+    // Each auto-property is state. Its initializer may give another value tomorrow.
     private static bool IsPlainScalar(PropertyInfo member) =>
         Scalars.Includes(Nullable.GetUnderlyingType(member.PropertyType) ?? member.PropertyType)
         && member.GetAccessors(nonPublic: true).All(static one => one.IsDefined(typeof(CompilerGeneratedAttribute)))
-        && !HiddenMembers.IsIgnored(member) && !FieldUse.IsConstant(member)
-        && !member.DeclaringType!.GetMembers(ObjectFields.Declared).Any(static one => one.IsDefined(typeof(IdAttribute)));
+        && !HiddenMembers.IsIgnored(member);
 
     // Orleans' own serializer sets such a field too. Other types are filled in place.
     private static FieldInfo? FindReadOnlyField(JsonProperty property)

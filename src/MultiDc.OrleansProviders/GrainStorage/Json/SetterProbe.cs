@@ -62,7 +62,7 @@ internal sealed class SetterProbe
         }
 
         var members = property.DeclaringType!.GetMember(property.UnderlyingName!, ObjectFields.Declared);
-        var hasCode = members is [PropertyInfo { SetMethod: { } setter }] && !FieldUse.Of(setter).IsPlainAssignment;
+        var hasCode = members is [PropertyInfo { SetMethod: { } setter }] && !setter.IsDefined(typeof(CompilerGeneratedAttribute));
         return hasCode ? new(contract, property) : null;
     }
 

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using MultiDc.OrleansProviders.GrainStorage.Serialization.Shapes;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Serialization;
 
@@ -8,8 +9,20 @@ namespace MultiDc.OrleansProviders.GrainStorage.Json;
 /// Omits the default of a struct or a converted member unless it must override an initial value. Many such defaults cannot be written or
 /// read, such as that of <c>ImmutableArray</c>.
 /// </summary>
-internal sealed class WritingResolver(JsonSerializerSettings settings, bool includesHidden, bool probesSetters) : NonBlockingResolver
+internal sealed class WritingResolver(TypeShapes shapes, bool includesHidden, bool probesSetters) : NonBlockingResolver
 {
+    // JSON would name such a key by its ToString, which prints all that it refers to, and could not read it back.
+    protected override JsonDictionaryContract CreateDictionaryContract(Type objectType)
+    {
+        var contract = base.CreateDictionaryContract(objectType);
+        if (contract.DictionaryKeyType is not { } keyType || keyType == typeof(object) || Contracts.Of(keyType) is JsonObjectContract)
+        {
+            contract.OnSerializingCallbacks.Add((dictionary, _) => RequireNoRecordAsKey(dictionary));
+        }
+
+        return contract;
+    }
+
     protected override JsonObjectContract CreateObjectContract(Type objectType)
     {
         var contract = base.CreateObjectContract(objectType);
@@ -26,7 +39,7 @@ internal sealed class WritingResolver(JsonSerializerSettings settings, bool incl
             }
 
             var type = property.PropertyType!;
-            var isConverted = (property.Converter ?? Contracts.ConverterOf(type, settings)) is not null;
+            var isConverted = (property.Converter ?? Contracts.ConverterOf(type, shapes.Settings)) is not null;
             var isStruct = IsNeverNull(type) && Contracts.Of(type) is not JsonPrimitiveContract;
             if ((isConverted || isStruct) && !HasInitialValue(contract, property))
             {
@@ -40,7 +53,17 @@ internal sealed class WritingResolver(JsonSerializerSettings settings, bool incl
             }
         }
 
+        InitialMembers.AddTo(contract, shapes);
         return contract;
+    }
+
+    private void RequireNoRecordAsKey(object dictionary)
+    {
+        var items = shapes.Of(dictionary.GetType()).Collection?.Enumerate(dictionary) ?? [];
+        if (items.Any(one => one.Key is not null && shapes.Of(one.Key.GetType()).PrintsItsMembers))
+        {
+            throw new JsonSerializationException("Only an exact copy can store this key.");
+        }
     }
 
     private static bool IsNeverNull(Type type) => type.IsValueType && Nullable.GetUnderlyingType(type) is null;

@@ -32,14 +32,14 @@ internal sealed class BinaryState(Serializer orleans, TypeShapes shapes)
                 return Attempt.Failed(obstacle);
             }
 
-            if (differences.Find(MayBeAvoided) is { } difference)
+            if (differences is [var difference, ..])
             {
                 return Attempt.Failed($"{difference.Path} would change. It may lack an [Id], or contain half of an emoji.");
             }
 
             return new(buffer.WrittenSpan.ToArray(), differences);
         }
-        catch (Exception exception) when (exception is not OutOfMemoryException)
+        catch (Exception exception) when (StateTooLargeException.AllowsAnotherAttempt(exception))
         {
             var cause = exception.GetBaseException();
             var remedy = cause is CodecNotFoundException ? " Mark it with [GenerateSerializer], and its members with [Id]." : "";
@@ -48,7 +48,7 @@ internal sealed class BinaryState(Serializer orleans, TypeShapes shapes)
     }
 
     // Finds code that a class relies on under JSON, and that Orleans does not run.
-    private static string? FindObstacle(TypeShape shape, object written, object read, StatePath path)
+    private string? FindObstacle(TypeShape shape, object written, object read, StatePath path)
     {
         if (shape.IsPlatform)
         {
@@ -64,6 +64,11 @@ internal sealed class BinaryState(Serializer orleans, TypeShapes shapes)
         if (shape.DeclaresConverter)
         {
             return $"{path} uses [JsonConverter], which Orleans would bypass.";
+        }
+
+        if (FindUnmarked(shape, written) is { } unmarked)
+        {
+            return $"{path}.{unmarked.Name} has no [Id], so it would change with its initializer.";
         }
 
         // Orleans calls only a parameterless constructor, and then replaces the objects that it has created and connected.
@@ -82,16 +87,17 @@ internal sealed class BinaryState(Serializer orleans, TypeShapes shapes)
         return null;
     }
 
-    // No format stores an unmarked member, but Orleans calls every setter, and a setter may change such a member.
-    private bool MayBeAvoided(Difference difference)
+    private StateMember? FindUnmarked(TypeShape shape, object written)
     {
-        if (difference.Severity > Severity.Expected || difference.Path.Members.FirstOrDefault() is not { } member)
+        foreach (var member in shape.UnmarkedMembers)
         {
-            return true;
+            if (shapes.HoldsData(member, member.Get(written)))
+            {
+                return member;
+            }
         }
 
-        var owner = shapes.Of(member.Owner);
-        return owner.Contract.DefaultCreator is null || HasAccessorCode(owner);
+        return null;
     }
 
     private static bool HasAccessorCode(TypeShape shape) =>

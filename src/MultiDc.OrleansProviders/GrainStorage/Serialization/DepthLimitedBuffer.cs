@@ -5,7 +5,7 @@ namespace MultiDc.OrleansProviders.GrainStorage.Serialization;
 
 /// <summary>
 /// Stops Orleans' serializer before a long chain of objects overflows the stack, which would end the process. That serializer has no depth
-/// limit, so this buffer hands out small pieces, and checks the stack whenever it is asked for the next one.
+/// limit, so this buffer hands out small pieces, and checks the stack and the size whenever it is asked for the next one.
 /// </summary>
 internal sealed class DepthLimitedBuffer : IBufferWriter<byte>
 {
@@ -30,6 +30,7 @@ internal sealed class DepthLimitedBuffer : IBufferWriter<byte>
             throw new InsufficientExecutionStackException("Its objects are nested too deeply.");
         }
 
+        StateTooLargeException.ThrowIfExceeded(Math.Max(buffer.WrittenCount, sizeHint));
         var length = Math.Max(sizeHint, PieceBytes);
         return buffer.GetMemory(length)[..length];
     }

@@ -52,20 +52,12 @@ internal sealed class StateSerializer : IGrainStorageSerializer
     public static StateSerializer For(IServiceProvider services, MultiDcStorageOptions options) =>
         Instances.GetValue(options, one => new(services, one));
 
+    /// <exception cref="StateTooLargeException">The state exceeds the limit. Its full size is not known.</exception>
     public BinaryData Serialize<T>(T? input)
     {
-        if (options.StateFormat == GrainStateFormat.Binary)
-        {
-            var attempt = binary.Write(input);
-            if (attempt.Content is not null)
-            {
-                return Accept(typeof(T), attempt);
-            }
-
-            warnings.OnNotBinary(typeof(T), attempt.Failure!);
-        }
-
-        return compatible is null ? Configured.Serialize(input) : Accept(typeof(T), WriteJson(compatible, input, typeof(T)));
+        var content = Write(input);
+        StateTooLargeException.ThrowIfExceeded(content.Length);
+        return content;
     }
 
     public T? Deserialize<T>(BinaryData input)
@@ -94,33 +86,44 @@ internal sealed class StateSerializer : IGrainStorageSerializer
     public bool AreEqual<T>(BinaryData one, BinaryData other) =>
         StateComparer.Compare(shapes, Deserialize<T>(one), Deserialize<T>(other)).TrueForAll(static found => !found.IsInStoredData);
 
+    private BinaryData Write<T>(T? input)
+    {
+        if (options.StateFormat == GrainStateFormat.Binary)
+        {
+            var attempt = binary.Write(input);
+            if (attempt.Content is not null)
+            {
+                return Accept(typeof(T), attempt);
+            }
+
+            warnings.OnNotBinary(typeof(T), attempt.Failure!);
+        }
+
+        return compatible is null ? Configured.Serialize(input) : Accept(typeof(T), WriteJson(compatible, input, typeof(T)));
+    }
+
     private Attempt WriteJson(CompatibleJson json, object? state, Type type)
     {
         var plain = json.Write(state, type);
-        if (plain.IsTooLarge || plain.HasNothing(options.StrictStateChecks ? Severity.Expected : Severity.Doubtful))
+        if (plain.HasNothing(options.StrictStateChecks ? Severity.Expected : Severity.Doubtful))
         {
             return plain;
         }
 
-        var copy = exact.Write(state, type, widensNumbers: !options.StrictStateChecks);
-        if (plain.HasNothing(Refused) && !copy.IsBetterThan(plain))
+        try
+        {
+            var copy = exact.Write(state, type, widensNumbers: !options.StrictStateChecks);
+            return plain.IsAcceptable(Refused) && !(copy.IsAcceptable(Refused) && copy.IsBetterThan(plain)) ? plain : copy;
+        }
+        catch (StateTooLargeException) when (plain.IsAcceptable(Refused))
         {
             return plain;
         }
-
-        if (!copy.IsUsable)
-        {
-            return copy;
-        }
-
-        var wrapped = copy with { Content = ExactFormat.Wrap(copy.Content) };
-        return wrapped.IsTooLarge && plain.HasNothing(Refused) ? plain : wrapped;
     }
 
-    // The caller rejects content that is too large, and reports its size.
     private BinaryData Accept(Type type, Attempt attempt)
     {
-        if (attempt.Content is null || attempt.Differences.Exists(one => one.Severity >= Refused))
+        if (!attempt.IsAcceptable(Refused))
         {
             throw new MultiDcRejectedException(
                 RejectionReason.InvalidArgument,
@@ -137,6 +140,6 @@ internal sealed class StateSerializer : IGrainStorageSerializer
             warnings.OnPrivateField(member);
         }
 
-        return new(attempt.Content);
+        return new(attempt.Content!);
     }
 }

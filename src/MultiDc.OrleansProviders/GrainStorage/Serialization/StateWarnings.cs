@@ -42,7 +42,7 @@ internal sealed partial class StateWarnings(ILogger<StateWarnings> logger)
     [LoggerMessage(6336, LogLevel.Warning, "The binary format cannot preserve a state of type {Type}, so JSON is used instead. {Reason}")]
     private static partial void LogNotBinary(ILogger logger, string type, string reason);
 
-    [LoggerMessage(6337, LogLevel.Information, "The private field {Type}.{Field} is stored with the grain state, because it may hold data. "
+    [LoggerMessage(6337, LogLevel.Information, "The private field {Type}.{Field} is stored with the grain state. "
         + "If it is a cache or a secret, mark it with [Newtonsoft.Json.JsonIgnore].")]
     private static partial void LogPrivateField(ILogger logger, Type type, string field);
 }

@@ -2,16 +2,16 @@ using MultiDc.OrleansProviders.GrainStorage.Serialization.Shapes;
 
 namespace MultiDc.OrleansProviders.GrainStorage.Serialization.Checks;
 
-/// <summary>What follows from a difference.</summary>
+/// <summary>Ranks the differences, to choose among ways of storing a state. Strict checks refuse all, and others only a loss.</summary>
 internal enum Severity
 {
-    /// <summary>It is documented behavior, or the application has asked for it. It causes a warning.</summary>
+    /// <summary>No format avoids it, or it follows from lenient checks.</summary>
     Expected,
 
-    /// <summary>It may be harmless. It is avoided if possible, and causes a warning otherwise.</summary>
+    /// <summary>It may be harmless.</summary>
     Doubtful,
 
-    /// <summary>Data would be lost. It is avoided if possible, and the write is refused otherwise.</summary>
+    /// <summary>Data would be lost.</summary>
     Loss,
 }
 
@@ -31,8 +31,7 @@ internal enum Cause
 internal sealed record Difference(StatePath Path, Severity Severity, Cause Cause)
 {
     /// <summary>False if only the type of a number differs, or a member that no format stores.</summary>
-    public bool IsInStoredData =>
-        Cause is not (Cause.NumberType or Cause.Resource) && !Path.Members.Any(static one => one.Role == MemberRole.Unmarked);
+    public bool IsInStoredData => Cause is not (Cause.NumberType or Cause.Resource);
 
     /// <summary>The fact and its remedy. It contains no keys or values, which may be confidential.</summary>
     public string Describe()
@@ -41,11 +40,6 @@ internal sealed record Difference(StatePath Path, Severity Severity, Cause Cause
         if (Path.IsConverted)
         {
             return $"{Path} is changed by its JSON converter. Correct the converter, or assign only values that it preserves.";
-        }
-
-        if (Path.Members.Any(static one => one.Role == MemberRole.Unmarked))
-        {
-            return $"{Path} is not stored, because nothing marks it as data. Add [Id] or [JsonProperty], {OrIgnore}.";
         }
 
         return Cause switch

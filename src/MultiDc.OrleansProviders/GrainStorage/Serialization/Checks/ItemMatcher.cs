@@ -102,7 +102,7 @@ internal sealed class ItemMatcher(TypeShapes shapes)
         }
 
         long hash = shape.Collection is null ? shape.Type.GetHashCode() : 1;
-        foreach (var item in shape.Collection?.ItemsOf(value) ?? [])
+        foreach (var item in shape.Collection?.Enumerate(value) ?? [])
         {
             var next = HashOf(item, depth, onlyData);
             hash = shape.Collection!.IsUnordered ? unchecked(hash + next) : Combine(hash, next);
@@ -111,7 +111,7 @@ internal sealed class ItemMatcher(TypeShapes shapes)
         foreach (var member in shape.Members)
         {
             var isCertain = member.Role is MemberRole.Data or MemberRole.Exposed && !member.IsConverted;
-            if ((isCertain || !onlyData) && member.Role != MemberRole.Unmarked && member.IsPresent?.Invoke(value) != false
+            if ((isCertain || !onlyData) && !member.MayCacheHashCode && member.IsPresent?.Invoke(value) != false
                 && member.Get(value) is { } inner && !shapes.HoldsResource(member, inner))
             {
                 hash = Combine(Combine(hash, member.GetHashCode()), HashOf(inner, depth, onlyData));

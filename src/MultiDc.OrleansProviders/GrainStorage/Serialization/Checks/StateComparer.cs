@@ -3,6 +3,7 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using MultiDc.OrleansProviders.GrainStorage.Json;
 using MultiDc.OrleansProviders.GrainStorage.Serialization.Shapes;
+using Newtonsoft.Json.Serialization;
 
 namespace MultiDc.OrleansProviders.GrainStorage.Serialization.Checks;
 
@@ -16,7 +17,7 @@ internal sealed class StateComparer
     private readonly Visitor? visit;
     private readonly List<Difference> differences = [];
     private readonly HashSet<Identities> visited = [];
-    private readonly Dictionary<object, List<Item>> writtenItems = new(ReferenceEqualityComparer.Instance);
+    private readonly HashSet<object> writtenCollections = new(ReferenceEqualityComparer.Instance);
     private readonly HashSet<object> readCollections = new(ReferenceEqualityComparer.Instance);
 
     // One queue for each severity, so that an object that is both data and cached is compared as data.
@@ -52,6 +53,10 @@ internal sealed class StateComparer
         return comparer.differences;
     }
 
+    public static bool AreEqual(TypeShapes shapes, object? one, object? other) =>
+        AreSame(one, other) || (one is not null && other is not null && !Scalars.Includes(one.GetType())
+            && Compare(shapes, one, other).Count == 0);
+
     private static bool AreSame(object? written, object? read) =>
         ReferenceEquals(written, read)
         || (written is not null && read is not null && Scalars.Includes(written.GetType()) && Scalars.AreSame(written, read));
@@ -60,7 +65,7 @@ internal sealed class StateComparer
     public static bool Lacks(FieldInfo field, object written, object read) => field.GetValue(written) switch
     {
         null => false,
-        ValueType value => !value.Equals(field.GetValue(read)),
+        ValueType value => !AreSame(value, field.GetValue(read)) && !RuntimeHelpers.Equals(value, field.GetValue(read)),
         IEnumerable items when (items is ICollection || Collections.IsMutable(items)) && field.GetValue(read) is IEnumerable copy =>
             Collections.IsEmpty(items) != Collections.IsEmpty(copy),
         _ => field.GetValue(read) is null,
@@ -77,7 +82,7 @@ internal sealed class StateComparer
         {
             CompareValues(pair.Written, pair.Read, pair.Path);
         }
-        catch (Exception exception) when (exception is not OutOfMemoryException)
+        catch (Exception exception) when (StateTooLargeException.AllowsAnotherAttempt(exception))
         {
             // What cannot be inspected, such as a half-built copy, counts as different.
             Report(pair.Path);
@@ -179,12 +184,6 @@ internal sealed class StateComparer
             path = path.AtMost(Severity.Doubtful);
         }
 
-        foreach (var getter in shape.LazyGetters)
-        {
-            RunGetter(getter, written);
-            RunGetter(getter, read);
-        }
-
         foreach (var member in shape.MembersBeforeViews)
         {
             if (member.IsPresent is null || (member.IsPresent(written) && (member.Role != MemberRole.Filled || member.IsPresent(read))))
@@ -192,8 +191,6 @@ internal sealed class StateComparer
                 CompareMember(shape, member, written, read, path);
             }
         }
-
-        static void RunGetter(PropertyInfo getter, object target) => Contracts.TryGet(() => getter.GetValue(target));
     }
 
     private void CompareMember(TypeShape shape, StateMember member, object written, object read, StatePath path)
@@ -207,15 +204,14 @@ internal sealed class StateComparer
 
         if (shapes.HoldsResource(member, value ?? copy))
         {
-            if (copy is null)
+            if (copy is null || (copy is Delegate created && created.Method != (value as Delegate)?.Method))
             {
                 Report(path.To(member), Severity.Expected, Cause.Resource);
             }
         }
-        else if (member.Role == MemberRole.Private && value is bool && LacksUnstoredValue(shape, written, read))
+        else if (FillCaches(shape, member, written) && FillCaches(shape, member, read))
         {
-            // A flag such as "isInitialized" must not outlive what it describes.
-            Report(path.To(member), Severity.Expected);
+            EnqueueUnlessSame(member.Get(written), member.Get(read), path.To(member));
         }
         else if (!ChangesByItself(member, written, value))
         {
@@ -223,21 +219,39 @@ internal sealed class StateComparer
         }
     }
 
+    // Applications cannot mark the caches of .NET's classes, and a stored hash code would be wrong in another process.
+    private static bool FillCaches(TypeShape shape, StateMember member, object owner)
+    {
+        if (member.MayCacheHashCode)
+        {
+            _ = owner.GetHashCode();
+            return true;
+        }
+
+        if (member.Property is not null || !Platform.Owns(member.Owner))
+        {
+            return false;
+        }
+
+        foreach (var property in (shape.Contract as JsonObjectContract)?.Properties.Where(static one => !one.Ignored) ?? [])
+        {
+            Contracts.TryGet(() => property.ValueProvider!.GetValue(owner));
+        }
+
+        return true;
+    }
+
     // Examples are an age, and an inverse that is created on each call and has an inverse itself.
     private static bool ChangesByItself(StateMember member, object owner, object? value) =>
         member.IsComputed && value is not null && (Scalars.Includes(value.GetType()) || value.GetType() == owner.GetType())
         && !AreSame(value, member.Get(owner));
 
-    private bool LacksUnstoredValue(TypeShape shape, object written, object read) =>
-        Array.Exists(shape.UnstoredFields, field => Lacks(field, written, read))
-        || Array.Exists(shape.Members, one => shapes.HoldsResource(one, one.Get(written)) && one.Get(read) is null);
-
     private void CompareCollections(TypeShape shape, TypeShape readShape, object written, object read, StatePath path)
     {
         var collection = shape.Collection!;
-        var wasSeen = writtenItems.TryGetValue(written, out var known);
-        var items = writtenItems[written] = known ?? collection.ItemsOf(written);
+        var wasSeen = !writtenCollections.Add(written);
         var copies = readShape.Collection!.ItemsOf(read);
+        var items = collection.ItemsOf(written, limit: copies.Count + 1);
         CompareComparers(collection.ComparersOf(written), readShape.Collection.ComparersOf(read), path);
         if (items.Count != copies.Count || !HaveSameLengths(written, read))
         {

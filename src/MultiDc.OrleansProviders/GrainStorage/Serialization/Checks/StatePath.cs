@@ -38,12 +38,7 @@ internal sealed record StatePath(StatePath? Parent, StateMember? Member, int Ind
             return path.Converted();
         }
 
-        return member.Role switch
-        {
-            MemberRole.Unmarked => path.AtMost(Severity.Expected),
-            MemberRole.Private or MemberRole.Filled => path.AtMost(Severity.Doubtful),
-            _ => path,
-        };
+        return member.Role is MemberRole.Private or MemberRole.Filled ? path.AtMost(Severity.Doubtful) : path;
     }
 
     public bool IsWithin(StatePath outer) => outer.Parent is null || Steps.Any(step => ReferenceEquals(step, outer));

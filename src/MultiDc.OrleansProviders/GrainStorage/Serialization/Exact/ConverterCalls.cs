@@ -11,7 +11,7 @@ internal sealed partial class ConverterCalls(JsonSerializerSettings settings, St
     public string Write(object value, JsonConverter? converter)
     {
         var serializer = NewSerializer();
-        using var text = new StringWriter(CultureInfo.InvariantCulture);
+        using var text = new SizeLimitedText();
         using var writer = new DepthLimitedWriter(text, settings.MaxDepth);
         serializer.Serialize(writer, converter is null ? value : new Converted(value, converter));
         return text.ToString();
@@ -53,6 +53,16 @@ internal sealed partial class ConverterCalls(JsonSerializerSettings settings, St
         serializer.SerializationBinder = binder;
         serializer.Converters.Insert(0, new Adapter(null));
         return serializer;
+    }
+
+    private sealed class SizeLimitedText() : StringWriter(CultureInfo.InvariantCulture)
+    {
+        // Every token is followed by a single character, such as a comma.
+        public override void Write(char value)
+        {
+            StateTooLargeException.ThrowIfExceeded(GetStringBuilder().Length);
+            base.Write(value);
+        }
     }
 
     private sealed record Converted(object? Value, JsonConverter Converter);

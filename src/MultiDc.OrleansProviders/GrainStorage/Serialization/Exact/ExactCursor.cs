@@ -10,4 +10,7 @@ internal sealed class ExactCursor
 
     /// <summary>The type whose constructor, accessor or converter is running.</summary>
     public TypeShape? Running { get; set; }
+
+    /// <summary>The fields whose initial value a read has replaced.</summary>
+    public HashSet<StateMember> Restored { get; } = [];
 }

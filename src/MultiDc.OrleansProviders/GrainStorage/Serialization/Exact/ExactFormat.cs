@@ -32,6 +32,9 @@ internal static class ExactFormat
     /// <summary>Stands for the comparer that the member's initializer sets.</summary>
     public const string InitialComparer = "initial";
 
+    /// <summary>Fields that had their initial value. They replace that of the reading class, before any setter runs.</summary>
+    public const string InitialFields = "initialFields";
+
     /// <summary>Members that are restored through the constructor and the setters.</summary>
     public const string Properties = "properties";
 
@@ -68,6 +71,7 @@ internal static class ExactFormat
 
         wrapped.Write(exact);
         wrapped.Write(End);
+        StateTooLargeException.ThrowIfExceeded(wrapped.Length);
         return wrapped.ToArray();
     }
 

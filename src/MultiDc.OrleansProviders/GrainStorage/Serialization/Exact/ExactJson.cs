@@ -17,31 +17,30 @@ internal sealed class ExactJson(TypeShapes shapes, StateTypes types)
     public Attempt Write(object? state, Type type, bool widensNumbers)
     {
         var plan = new ExactPlan();
-        string? failure = null;
+        Dictionary<StateMember, string> failures = [];
         for (var i = 0; i < MaxAttempts; i++)
         {
             var cursor = new ExactCursor();
             try
             {
                 var writer = new ExactWriter(shapes, types.BinderFor(type), plan, cursor);
-                var attempt = new Attempt(writer.Write(state, type, widensNumbers), []);
-                if (attempt.IsTooLarge)
+                var content = writer.Write(state, type, widensNumbers);
+                var differences = ReadBack.Check(shapes, state, callbacks => Read(content, type, cursor, callbacks), plan.SetsDirectly);
+                if (!plan.Avoid(cursor.Restored) && !plan.Avoid(differences))
                 {
-                    return attempt;
-                }
-
-                var differences = ReadBack.Check(
-                    shapes, state, callbacks => Read(attempt.Content, type, cursor, callbacks), plan.SetsDirectly);
-                if (!plan.Avoid(differences))
-                {
-                    return new(attempt.Content, differences, failure) { PrivateFields = [.. plan.PrivateFields] };
+                    var failure = differences.SelectMany(static one => one.Path.Members).FirstOrDefault(failures.ContainsKey);
+                    return new(ExactFormat.Wrap(content), differences, failure is null ? null : failures[failure])
+                    {
+                        PrivateFields = [.. plan.PrivateFields],
+                    };
                 }
             }
-            catch (Exception exception) when (exception is not OutOfMemoryException)
+            catch (Exception exception) when (StateTooLargeException.AllowsAnotherAttempt(exception))
             {
-                if (cursor.Path.Limit == Severity.Loss && exception is UnstorableValueException)
+                if (exception is UnstorableValueException
+                    && cursor.Path.Members.FirstOrDefault(static one => one.Role != MemberRole.Data) is { } member)
                 {
-                    failure = Describe(cursor.Path, exception);
+                    failures[member] = Describe(cursor.Path, exception);
                 }
 
                 if (!plan.Avoid(cursor))
@@ -51,7 +50,7 @@ internal sealed class ExactJson(TypeShapes shapes, StateTypes types)
             }
         }
 
-        return Attempt.Failed(failure ?? "Too many of its classes keep data where JSON cannot restore it. Add public setters.");
+        return Attempt.Failed("Too many of its classes keep data where JSON cannot restore it. Add public setters.");
     }
 
     public object? Read(ReadOnlyMemory<byte> content, Type type)

@@ -6,14 +6,13 @@ namespace MultiDc.OrleansProviders.GrainStorage.Serialization.Exact;
 
 /// <summary>
 /// Decides how an exact copy departs from ordinary JSON. It begins with constructors and setters alone, and learns from each attempt, so
-/// that a private field is stored only if the state would differ without it.
+/// that a private field is set directly only if the state would differ without that.
 /// </summary>
 internal sealed class ExactPlan
 {
     private readonly HashSet<StateMember> direct = [];
     private readonly HashSet<StateMember> late = [];
     private readonly HashSet<StateMember> excluded = [];
-    private readonly HashSet<Type> ownersOfExcluded = [];
     private readonly HashSet<TypeShape> byFields = [];
 
     /// <summary>If false, a collection with the default comparer gets that of its initializer, which a later version may add.</summary>
@@ -27,10 +26,8 @@ internal sealed class ExactPlan
 
     public bool SetsLate(StateMember member) => late.Contains(member);
 
-    // A flag such as "isIndexed" must not outlive the index.
-    public bool Excludes(StateMember member) =>
-        excluded.Contains(member)
-            || (member.Role == MemberRole.Private && member.Type == typeof(bool) && ownersOfExcluded.Contains(member.Owner));
+    /// <summary>True if the member cannot be stored. The check then shows whether a constructor or setter restores it.</summary>
+    public bool Excludes(StateMember member) => excluded.Contains(member);
 
     public bool RestoresByFields(TypeShape shape)
     {
@@ -68,7 +65,15 @@ internal sealed class ExactPlan
             return true;
         }
 
-        return failure.Path.Members.FirstOrDefault(static one => one.Role != MemberRole.Data) is { } optional && Exclude(optional);
+        return failure.Path.Members.FirstOrDefault(static one => one.Role != MemberRole.Data) is { } optional && excluded.Add(optional);
+    }
+
+    /// <summary>Changes the plan for fields whose stored value was not the initial one after all. False if there are none.</summary>
+    public bool Avoid(HashSet<StateMember> restored)
+    {
+        var before = direct.Count;
+        direct.UnionWith(restored);
+        return direct.Count > before;
     }
 
     /// <summary>Changes the plan to avoid differences. False if nothing is left to try.</summary>
@@ -94,10 +99,10 @@ internal sealed class ExactPlan
         foreach (var difference in differences.Where(static one => one.Cause is Cause.Value or Cause.Resource && !one.Path.IsConverted))
         {
             var members = difference.Path.Members;
-            if (!members.Any(one => one.Role == MemberRole.Unmarked || Excludes(one))
+            if (!members.Any(Excludes)
                 && members.FirstOrDefault(one => one.Role == MemberRole.Private && direct.Contains(one)) is { } helper)
             {
-                hasChanged |= Exclude(helper);
+                hasChanged |= excluded.Add(helper);
             }
         }
 
@@ -131,11 +136,5 @@ internal sealed class ExactPlan
         }
 
         return hasChanged;
-    }
-
-    private bool Exclude(StateMember member)
-    {
-        ownersOfExcluded.Add(member.Owner);
-        return excluded.Add(member);
     }
 }

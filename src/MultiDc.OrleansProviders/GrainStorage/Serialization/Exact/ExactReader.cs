@@ -147,6 +147,7 @@ internal sealed class ExactReader(TypeShapes shapes, StateBinder binder, ExactCu
 
         HashSet<string> arguments = [];
         var target = Register(node, Create(node, shape, slot, place, arguments));
+        ReadInitialFields(node, target, shape);
         if (shape.Collection is null)
         {
             Contracts.Run(shape.Contract.OnDeserializingCallbacks, target, shapes.Settings);
@@ -245,6 +246,24 @@ internal sealed class ExactReader(TypeShapes shapes, StateBinder binder, ExactCu
 
         var storage = Array.Find(shape.Members, one => one.Property == property)?.Storage;
         ReadMember(node, target, shape, property.Writable ? property : storage ?? property, Slot.Of(property, shape));
+    }
+
+    private void ReadInitialFields(JsonElement node, object target, TypeShape shape)
+    {
+        var path = cursor.Path;
+        foreach (var stored in SectionOf(node, ExactFormat.InitialFields))
+        {
+            if (Array.Find(shape.InitializedMembers, one => stored.NameEquals(one.Storage!.PropertyName)) is { } member)
+            {
+                cursor.Path = path.To(member);
+                if (InitialFields.Restore(shapes, member, target, ReadValue(stored.Value, Slot.Of(member, shape), default)))
+                {
+                    cursor.Restored.Add(member);
+                }
+
+                cursor.Path = path;
+            }
+        }
     }
 
     private void ReadFields(JsonElement node, string section, object target, TypeShape shape)

@@ -16,6 +16,9 @@ internal sealed class ExactWriter(TypeShapes shapes, StateBinder binder, ExactPl
 
     private readonly Dictionary<object, int> ids = new(ReferenceEqualityComparer.Instance);
     private readonly ConverterCalls converters = new(shapes.Settings, binder);
+    private readonly InitialFields initialFields = new(shapes);
+    private readonly Stack<object> defined = [];
+    private int lastId;
     private Utf8JsonWriter json = null!;
 
     public byte[] Write(object? state, Type type, bool widensNumbers)
@@ -32,8 +35,8 @@ internal sealed class ExactWriter(TypeShapes shapes, StateBinder binder, ExactPl
 
     private void WriteValue(object? value, Slot slot, bool widens)
     {
-        // Nobody reads a copy that is too large, so the rest is left out.
-        if (value is null || json.BytesCommitted > LargeState.MaxBytes)
+        RequireBytes((value as byte[])?.Length ?? 0);
+        if (value is null)
         {
             json.WriteNullValue();
             return;
@@ -65,6 +68,8 @@ internal sealed class ExactWriter(TypeShapes shapes, StateBinder binder, ExactPl
         json.WriteEndObject();
     }
 
+    private void RequireBytes(long more) => StateTooLargeException.ThrowIfExceeded(json.BytesCommitted + json.BytesPending + more);
+
     private void RequireRoom()
     {
         if (json.CurrentDepth + 4 > ExactFormat.MaxDepth || !RuntimeHelpers.TryEnsureSufficientExecutionStack())
@@ -90,6 +95,7 @@ internal sealed class ExactWriter(TypeShapes shapes, StateBinder binder, ExactPl
 
     private void WriteText(string text)
     {
+        RequireBytes(text.Length);
         if (Scalars.IsWellFormed(text))
         {
             json.WriteStringValue(text);
@@ -132,8 +138,9 @@ internal sealed class ExactWriter(TypeShapes shapes, StateBinder binder, ExactPl
 
         if (value is not ValueType)
         {
-            ids.Add(value, ids.Count + 1);
-            json.WriteNumber(ExactFormat.Id, ids.Count);
+            ids.Add(value, ++lastId);
+            defined.Push(value);
+            json.WriteNumber(ExactFormat.Id, lastId);
         }
 
         WriteType(shape.StoredType, slot);
@@ -174,9 +181,29 @@ internal sealed class ExactWriter(TypeShapes shapes, StateBinder binder, ExactPl
             json.WriteString(ExactFormat.Constant, constant);
         }
 
+        if (!byFields && shape.InitializedMembers.Length > 0)
+        {
+            WriteInitialFields(value, shape);
+        }
+
         WriteMembers(ExactFormat.Properties, value, shape, widens, member => IsWrittenAsProperty(member, value, shape, byFields));
         WriteFields(value, shape, byFields);
         Contracts.Run(shape.Contract.OnSerializedCallbacks, value, shapes.Settings);
+    }
+
+    private void WriteInitialFields(object value, TypeShape shape)
+    {
+        var before = defined.Count;
+        WriteMembers(
+            ExactFormat.InitialFields, value, shape, widens: false,
+            member => shape.InitializedMembers.Contains(member) && !plan.SetsDirectly(member)
+                && initialFields.MustStore(shape, member, value));
+
+        // A read may discard these objects, so nothing else must refer to them.
+        while (defined.Count > before)
+        {
+            ids.Remove(defined.Pop());
+        }
     }
 
     // Without a constructor, nothing would create the object's locks or assign its services.
@@ -213,7 +240,8 @@ internal sealed class ExactWriter(TypeShapes shapes, StateBinder binder, ExactPl
             WriteMembers(ExactFormat.LateFields, value, shape, widens: false, member => IsDirect(member) && plan.SetsLate(member));
         }
 
-        bool IsDirect(StateMember member) => member is { Storage: not null, IsConverted: false } && (byFields || plan.SetsDirectly(member));
+        bool IsDirect(StateMember member) =>
+            member is { Storage: not null, IsConverted: false } && ((byFields && !member.MayCacheHashCode) || plan.SetsDirectly(member));
     }
 
     private void WriteMembers(string section, object owner, TypeShape shape, bool widens, Func<StateMember, bool> isSelected)
@@ -256,7 +284,7 @@ internal sealed class ExactWriter(TypeShapes shapes, StateBinder binder, ExactPl
     private void WriteCollection(object value, TypeShape shape, Slot slot, bool widens)
     {
         var collection = shape.Collection!;
-        var items = collection.ItemsOf(value);
+        var items = collection.Enumerate(value);
         WriteComparers(collection.ComparersOf(value));
         if (value is Array { Rank: > 1 } array)
         {
@@ -267,7 +295,9 @@ internal sealed class ExactWriter(TypeShapes shapes, StateBinder binder, ExactPl
         var itemSlot = slot.ForItemsOf(shape);
         if (collection.KeyType is null && itemSlot == new Slot(typeof(byte)))
         {
-            json.WriteBase64String(ExactFormat.Items, [.. items.Select(static item => (byte)item.Value!)]);
+            byte[] bytes = [.. items.Take(LargeState.MaxBytes + 1).Select(static item => (byte)item.Value!)];
+            RequireBytes(bytes.Length);
+            json.WriteBase64String(ExactFormat.Items, bytes);
             return;
         }
 
@@ -275,15 +305,15 @@ internal sealed class ExactWriter(TypeShapes shapes, StateBinder binder, ExactPl
         widens &= collection.KeyType is not null || collection.ComparersOf(value).Length == 0;
         var path = cursor.Path;
         json.WriteStartArray(ExactFormat.Items);
-        for (var i = 0; i < items.Count; i++)
+        foreach (var (index, item) in items.Index())
         {
-            cursor.Path = path.To(i);
+            cursor.Path = path.To(index);
             if (collection.KeyType is { } keyType)
             {
-                WriteValue(items[i].Key, new(keyType), widens: false);
+                WriteValue(item.Key, new(keyType), widens: false);
             }
 
-            WriteValue(items[i].Value, itemSlot, widens);
+            WriteValue(item.Value, itemSlot, widens);
         }
 
         json.WriteEndArray();

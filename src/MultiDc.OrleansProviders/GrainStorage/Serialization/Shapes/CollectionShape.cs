@@ -22,7 +22,7 @@ internal sealed class CollectionShape
         typeof(System.Collections.Specialized.StringDictionary),
     ];
 
-    private readonly Func<object, List<Item>> read = ReadSequence;
+    private readonly Func<object, IEnumerable<Item>> read = ReadSequence;
     private readonly Func<object, bool>? findsKeys;
     private readonly ComparerSlot[] comparers;
     private readonly object? unset;
@@ -38,7 +38,7 @@ internal sealed class CollectionShape
             KeyType = pair[0];
             ValueType = pair[1];
             read = typeof(CollectionShape).GetMethod(nameof(ReadPairs), BindingFlags.Static | BindingFlags.NonPublic)!
-                .MakeGenericMethod(pair).CreateDelegate<Func<object, List<Item>>>();
+                .MakeGenericMethod(pair).CreateDelegate<Func<object, IEnumerable<Item>>>();
         }
         else if (type.IsAssignableTo(typeof(IDictionary)))
         {
@@ -81,7 +81,21 @@ internal sealed class CollectionShape
     /// <summary>True for the default of a struct such as <c>ImmutableArray</c>, which cannot be enumerated.</summary>
     public bool IsUnset(object collection) => unset is not null && RuntimeHelpers.Equals(unset, collection);
 
-    public List<Item> ItemsOf(object collection) => IsUnset(collection) ? [] : read(collection);
+    /// <summary>Does not copy the items, so that a caller can stop early in a collection of any size.</summary>
+    public IEnumerable<Item> Enumerate(object collection) => IsUnset(collection) ? [] : read(collection);
+
+    /// <summary>At most that many of the first items.</summary>
+    public List<Item> ItemsOf(object collection, int limit = int.MaxValue)
+    {
+        var items = new List<Item>(IsUnset(collection) ? 0 : Math.Min(limit, (collection as ICollection)?.Count ?? 0));
+        using var all = Enumerate(collection).GetEnumerator();
+        while (items.Count < limit && all.MoveNext())
+        {
+            items.Add(all.Current);
+        }
+
+        return items;
+    }
 
     /// <summary>The comparer of the keys, and then that of the values, if the collection has them. Null stands for the default.</summary>
     public object?[] ComparersOf(object collection) => comparers.Length == 0 ? [] : [.. comparers.Select(slot => slot.Get(collection))];
@@ -149,36 +163,30 @@ internal sealed class CollectionShape
         return [.. fields.Select(static one => new ComparerSlot(one, one.FieldType))];
     }
 
-    private static List<Item> ReadSequence(object collection)
+    private static IEnumerable<Item> ReadSequence(object collection)
     {
-        var items = new List<Item>((collection as ICollection)?.Count ?? 0);
         foreach (var value in (IEnumerable)collection)
         {
-            items.Add(new(null, value));
+            yield return new(null, value);
         }
-
-        return items;
     }
 
-    private static List<Item> ReadEntries(object collection)
+    private static IEnumerable<Item> ReadEntries(object collection)
     {
-        List<Item> items = [];
         foreach (DictionaryEntry entry in (IDictionary)collection)
         {
-            items.Add(new(entry.Key, entry.Value));
+            yield return new(entry.Key, entry.Value);
         }
-
-        return items;
     }
 
-    private static List<Item> ReadPairs<TKey, TValue>(object collection)
+    private static IEnumerable<Item> ReadPairs<TKey, TValue>(object collection)
     {
         if (collection is PriorityQueue<TKey, TValue> queue)
         {
-            return [.. queue.UnorderedItems.Select(static one => new Item(one.Element, one.Priority))];
+            return queue.UnorderedItems.Select(static one => new Item(one.Element, one.Priority));
         }
 
-        return [.. ((IEnumerable<KeyValuePair<TKey, TValue>>)collection).Select(static one => new Item(one.Key, one.Value))];
+        return ((IEnumerable<KeyValuePair<TKey, TValue>>)collection).Select(static one => new Item(one.Key, one.Value));
     }
 
     private sealed class ComparerSlot(MemberInfo member, Type type)

@@ -1,14 +1,13 @@
 using System.Collections;
 using System.Reflection;
 using System.Runtime.CompilerServices;
-using System.Runtime.Serialization;
 using MultiDc.OrleansProviders.GrainStorage.Json;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Serialization;
 
 namespace MultiDc.OrleansProviders.GrainStorage.Serialization.Shapes;
 
-/// <summary>Gives each field of a type a role. A field is left out only for a reason, so the check also sees what JSON cannot.</summary>
+/// <summary>Gives each field of a type a role. Only a declaration leaves a field out, so the check also sees what JSON cannot.</summary>
 internal sealed class MemberFinder
 {
     private readonly Type type;
@@ -16,7 +15,7 @@ internal sealed class MemberFinder
     private readonly Predicate<Type> isResource;
     private readonly JsonObjectContract? contract;
     private readonly MemberInfo[] declared;
-    private readonly Getter[] getters;
+    private readonly PropertyInfo[] getters;
     private readonly HashSet<MemberInfo> covered = [];
     private readonly HashSet<string> storageNames = [];
 
@@ -27,21 +26,16 @@ internal sealed class MemberFinder
         this.kind = kind;
         contract = kind == ShapeKind.Object ? Contracts.Of(type) as JsonObjectContract : null;
         declared = [.. ObjectFields.MembersOf(type).Where(one => kind == ShapeKind.Object || !Platform.Owns(one.DeclaringType!))];
-        getters =
-        [
-            .. declared.OfType<PropertyInfo>().Where(static one => one.CanRead && one.GetIndexParameters().Length == 0)
-                .Select(static one => new Getter(one, FieldUse.Of(one.GetMethod))),
-        ];
-
+        getters = [.. declared.OfType<PropertyInfo>().Where(static one => one.CanRead && one.GetIndexParameters().Length == 0)];
         foreach (var property in contract?.Properties.Where(static one => one is { Ignored: false, Readable: true }) ?? [])
         {
             AddVisible(property);
         }
 
         var hasOnlyFields = kind == ShapeKind.Object && Members.Count == 0;
-        foreach (var getter in getters.Where(one => !covered.Contains(one.Property) && HiddenMembers.IsState(one.Property)))
+        foreach (var getter in getters.Where(one => !covered.Contains(one) && HiddenMembers.IsState(one)))
         {
-            AddMarkedProperty(getter.Property);
+            AddMarkedProperty(getter);
         }
 
         foreach (var field in declared.OfType<FieldInfo>().Where(one => !covered.Contains(one)))
@@ -53,14 +47,6 @@ internal sealed class MemberFinder
     public List<StateMember> Members { get; } = [];
 
     public List<FieldInfo> UnstoredFields { get; } = [];
-
-    /// <summary>Public getters that assign a compared field on first use.</summary>
-    public HashSet<PropertyInfo> LazyGetters { get; } = [];
-
-    // Orleans stores no unmarked field of such a class, not even those of a base class such as an aggregate root with pending events.
-    private bool IsSerializedByOrleans => kind == ShapeKind.Object && type.IsDefined(typeof(GenerateSerializerAttribute), inherit: false);
-
-    private static string NameOf(MemberInfo member) => member.Name.StartsWith('<') ? member.Name.Split('<', '>')[1] : member.Name;
 
     private static FieldInfo? FieldOf(MemberInfo member)
     {
@@ -90,9 +76,11 @@ internal sealed class MemberFinder
             (one.FieldType.IsValueType && one.FieldType != typeof(nint)) || owner.GenericTypeArguments.Contains(one.FieldType));
     }
 
-    private bool MarksMembers(Type owner) =>
-        contract?.MemberSerialization == MemberSerialization.OptIn
-        || Array.Exists(declared, one => one.DeclaringType == owner && one.IsDefined(typeof(IdAttribute)));
+    // The private fields of .NET and Orleans are their own business if they have marked the ones that matter.
+    private bool IsUnmarkedInPlatform(FieldInfo field) =>
+        Platform.Owns(field.DeclaringType!)
+        && ((kind == ShapeKind.Object && type.IsDefined(typeof(GenerateSerializerAttribute), inherit: false))
+            || Array.Exists(declared, one => one.DeclaringType == field.DeclaringType && one.IsDefined(typeof(IdAttribute))));
 
     private void AddVisible(JsonProperty property)
     {
@@ -137,13 +125,7 @@ internal sealed class MemberFinder
             return MemberRole.Data;
         }
 
-        if (member is PropertyInfo constant && FieldUse.IsConstant(constant))
-        {
-            // Its field is still compared, in case the constructor assigns it only under a condition.
-            return null;
-        }
-
-        if (field is not null && !MarksMembers(member.DeclaringType!) && !IsLeftOut(field) && !isResource(field.FieldType))
+        if (field is not null && !IsUnmarkedInPlatform(field) && !IsLeftOut(field) && !isResource(field.FieldType))
         {
             return MemberRole.Exposed;
         }
@@ -183,32 +165,22 @@ internal sealed class MemberFinder
 
     private void AddField(FieldInfo field, bool hasOnlyFields)
     {
-        var lazy = Array.Find(getters, one => one.IsPublic && !HiddenMembers.IsIgnored(one.Property) && one.Use.Writes(field));
-        var role = RoleOfField(field, hasOnlyFields, isLazy: lazy is not null);
-        if (role is null or MemberRole.Unmarked)
+        if (RoleOfField(field, hasOnlyFields) is not { } role)
         {
             UnstoredFields.Add(field);
-        }
-
-        if (role is null)
-        {
             return;
         }
 
-        if (lazy is not null)
+        Members.Add(new(MemberNames.InSource(field.Name), field.FieldType, field.DeclaringType!, role, new ReflectionValueProvider(field))
         {
-            LazyGetters.Add(lazy.Property);
-        }
-
-        Members.Add(new(NameOf(field), field.FieldType, field.DeclaringType!, role.Value, new ReflectionValueProvider(field))
-        {
-            Storage = role == MemberRole.Unmarked ? null : StorageOf(field, field.FieldType),
+            Storage = StorageOf(field, field.FieldType),
+            MayCacheHashCode = role != MemberRole.Data && MayCacheHashCode(field),
         });
     }
 
-    private MemberRole? RoleOfField(FieldInfo field, bool hasOnlyFields, bool isLazy)
+    private MemberRole? RoleOfField(FieldInfo field, bool hasOnlyFields)
     {
-        if (IsLeftOut(field) || IsRebuilt(field))
+        if (IsLeftOut(field))
         {
             return null;
         }
@@ -219,14 +191,11 @@ internal sealed class MemberFinder
             return Platform.IsOrleans(owner) ? MemberRole.Private : MemberRole.Data;
         }
 
-        if (MarksMembers(owner) || (!hasOnlyFields && IsSerializedByOrleans))
+        if (contract?.MemberSerialization == MemberSerialization.OptIn || IsUnmarkedInPlatform(field))
         {
-            var isVisible = field.IsPublic || Array.Exists(getters, one => one.IsPublic && one.Use.Reads(field));
-            var isOptIn = contract?.MemberSerialization == MemberSerialization.OptIn;
-            return isVisible && !isLazy && !isOptIn && !Platform.Owns(owner) ? MemberRole.Unmarked : null;
+            return null;
         }
 
-        var isShown = field.IsPublic || Array.Exists(getters, one => one.IsPublic && one.Shows(field));
         if (kind == ShapeKind.Collection && TypeShape.DefinesEquality(type) && !field.Name.StartsWith('<') && !field.IsPublic)
         {
             // Such a collection is defined by its items. Its fields hold their layout, such as the balance of a tree.
@@ -235,33 +204,11 @@ internal sealed class MemberFinder
 
         // A class of .NET keeps its content in collections, as an identity does with its claims.
         var isContent = Platform.IsDotNet(owner) && field.FieldType.IsGenericType && field.FieldType.IsAssignableTo(typeof(IEnumerable));
-
-        // A field with an interface may hold a strategy that the grain assigns when it activates.
-        var mayBeStrategy = field.FieldType.IsInterface && !field.FieldType.IsAssignableTo(typeof(IEnumerable));
-        if (!isLazy && (hasOnlyFields || isContent || (isShown && MayBeSet(field) && !mayBeStrategy)))
-        {
-            return MemberRole.Exposed;
-        }
-
-        return IsGuard(field) ? MemberRole.Unmarked : MemberRole.Private;
+        var isShown = field.IsPublic || PropertiesOf(field).Any(static one => one.GetMethod!.IsPublic);
+        return hasOnlyFields || isContent || (isShown && MayBeSet(field)) ? MemberRole.Exposed : MemberRole.Private;
     }
 
-    // As in "if (!isSubscribed) { ...; isSubscribed = true; }", which must run again after each activation. A number
-    // counts too if it tracks an ignored field, such as the items that are already in an index.
-    private bool IsGuard(FieldInfo field)
-    {
-        if (!field.FieldType.IsPrimitive || kind != ShapeKind.Object || type.IsValueType)
-        {
-            return false;
-        }
-
-        FieldUse[] readers = [.. declared.OfType<MethodInfo>().Select(FieldUse.Of).Where(use => use.Reads(field))];
-        return readers.Length > 0
-            && Array.TrueForAll(readers, use => use.Writes(field) && (field.FieldType == typeof(bool) || UsesIgnoredField(use)));
-    }
-
-    private bool UsesIgnoredField(FieldUse use) =>
-        declared.OfType<FieldInfo>().Any(one => use.Reads(one) && one.FieldType.IsAssignableTo(typeof(IEnumerable)) && IsLeftOut(one));
+    private IEnumerable<PropertyInfo> PropertiesOf(FieldInfo field) => getters.Where(one => MemberNames.IsBehind(field.Name, one.Name));
 
     // The application has said that the field is not stored, or decides how its property is stored.
     private bool IsLeftOut(FieldInfo field)
@@ -272,58 +219,21 @@ internal sealed class MemberFinder
             return true;
         }
 
-        return !field.IsDefined(typeof(IdAttribute)) && Array.Exists(getters, one => IsControlled(one.Property) && IsBehind(field, one));
+        return !field.IsDefined(typeof(IdAttribute)) && PropertiesOf(field).Any(IsControlled);
     }
 
-    // A property that is merely computed from a field, such as a filtered list, says nothing about it if another one shows the field.
-    private bool IsBehind(FieldInfo field, Getter getter)
-    {
-        if (FieldUse.Of(getter.Property.SetMethod).Writes(field) && field.FieldType == getter.Property.PropertyType)
-        {
-            return true;
-        }
+    private bool IsControlled(PropertyInfo property) => Members.Exists(one => one.Name == property.Name
+        && (one.IsConverted || (one.Property?.ShouldSerialize ?? one.Property?.GetIsSpecified) is not null));
 
-        if (!getter.Shows(field) || !(getter.Use.ReadsOneField || getter.Use.Writes(field)))
-        {
-            return false;
-        }
-
-        return getter.Use.IsPlainRead || !Array.Exists(getters, one => one.IsPublic && one.Shows(field) && !IsControlled(one.Property));
-    }
-
-    private bool IsControlled(PropertyInfo property) =>
-        HiddenMembers.IsIgnored(property)
-        || Members.Exists(one => one.Name == property.Name
-            && (one.IsConverted || (one.Property?.ShouldSerialize ?? one.Property?.GetIsSpecified) is not null));
-
-    // A cached hash code is wrong in another process, and a callback that overwrites a field does so on purpose.
-    private bool IsRebuilt(FieldInfo field)
-    {
-        foreach (var method in declared.OfType<MethodInfo>())
-        {
-            if (method.Name == nameof(GetHashCode) && IsHashCode(field, FieldUse.Of(method)))
-            {
-                return true;
-            }
-
-            if (method.IsDefined(typeof(OnDeserializedAttribute)) && !field.IsDefined(typeof(IdAttribute))
-                && FieldUse.Of(method) is var use && use.Writes(field) && !use.Reads(field))
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
-
-    private static bool IsHashCode(FieldInfo field, FieldUse getHashCode) =>
-        getHashCode.Writes(field)
-        || (getHashCode.IsPlainRead && getHashCode.Reads(field) && field is { IsPrivate: true, IsInitOnly: true }
-            && !field.IsDefined(typeof(IdAttribute)) && field.Name.Contains("hash", StringComparison.OrdinalIgnoreCase));
+    private bool MayCacheHashCode(FieldInfo field) =>
+        (Nullable.GetUnderlyingType(field.FieldType) ?? field.FieldType) == typeof(int)
+        && field.Name.Contains("hash", StringComparison.OrdinalIgnoreCase)
+        && Array.Exists(declared, one => one.Name == nameof(GetHashCode) && one.DeclaringType == field.DeclaringType
+            && !one.IsDefined(typeof(CompilerGeneratedAttribute)));
 
     private bool IsExtensionData(FieldInfo field) =>
         field.IsDefined(typeof(JsonExtensionDataAttribute))
-        || Array.Exists(getters, one => one.Shows(field) && one.Property.IsDefined(typeof(JsonExtensionDataAttribute)));
+        || PropertiesOf(field).Any(static one => one.IsDefined(typeof(JsonExtensionDataAttribute)));
 
     private JsonProperty? StorageOf(MemberInfo? member, Type memberType)
     {
@@ -333,7 +243,7 @@ internal sealed class MemberFinder
         }
 
         // A base class can have a private field of the same name.
-        var name = NameOf(member);
+        var name = MemberNames.InSource(member.Name);
         return new()
         {
             PropertyName = storageNames.Add(name) ? name : $"{member.DeclaringType!.Name}.{member.Name}",
@@ -342,18 +252,5 @@ internal sealed class MemberFinder
             Readable = true,
             Writable = true,
         };
-    }
-
-    private sealed record Getter(PropertyInfo Property, FieldUse Use)
-    {
-        public bool IsPublic => Property.GetMethod!.IsPublic;
-
-        /// <summary>True if the property returns the field's value, or a view or copy of its items.</summary>
-        public bool Shows(FieldInfo field) =>
-            Use.Reads(field)
-            && (Property.PropertyType.IsAssignableFrom(Nullable.GetUnderlyingType(field.FieldType) ?? field.FieldType)
-                || (IsSequence(Property.PropertyType) && IsSequence(field.FieldType)));
-
-        private static bool IsSequence(Type type) => type != typeof(string) && type.IsAssignableTo(typeof(IEnumerable));
     }
 }

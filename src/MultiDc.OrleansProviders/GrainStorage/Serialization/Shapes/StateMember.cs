@@ -3,23 +3,20 @@ using Newtonsoft.Json.Serialization;
 
 namespace MultiDc.OrleansProviders.GrainStorage.Serialization.Shapes;
 
-/// <summary>How certain it is that a member holds data.</summary>
+/// <summary>How a member is restored.</summary>
 internal enum MemberRole
 {
     /// <summary>It has <c>[Id]</c>, or JSON restores it.</summary>
     Data,
 
-    /// <summary>Its class marks no members, and it is visible from outside or is all that the class has.</summary>
+    /// <summary>Nothing marks it, and it is visible from outside or is all that the class has.</summary>
     Exposed,
 
-    /// <summary>Its class marks no members, and it may be data or a cache.</summary>
+    /// <summary>Nothing marks it, and only its class sees it.</summary>
     Private,
 
     /// <summary>It has no setter, but JSON fills the object that it returns.</summary>
     Filled,
-
-    /// <summary>It is compared but never stored: a visible member that its class has not marked, or a flag that guards a setup.</summary>
-    Unmarked,
 }
 
 /// <summary>A field or property that is compared after a state has been read back.</summary>
@@ -43,6 +40,9 @@ internal sealed class StateMember(string name, Type type, Type owner, MemberRole
 
     /// <summary>True if it is a property whose getter has code.</summary>
     public bool IsComputed { get; init; }
+
+    /// <summary>True if <c>GetHashCode</c> may fill it. Such a value is stored only if that fails, because it varies by process.</summary>
+    public bool MayCacheHashCode { get; init; }
 
     /// <summary>Tells whether an object has this member in its state. Null if all have.</summary>
     public Predicate<object>? IsPresent { get; init; }

@@ -50,8 +50,8 @@ internal static class Surrogates
         Of<JsonDocument, string>(static one => one.RootElement.GetRawText(), static text => JsonDocument.Parse(text, Lenient)),
         Of<XElement, object?[]>(XmlPart.Of, static part => (XElement)XmlPart.ToXml(part)),
         Of<XDocument, object?[]>(XmlPart.Of, static part => (XDocument)XmlPart.ToXml(part)),
-        Of<StringBuilder, string>(static one => one.ToString(), static text => new(text)),
-        Of<BitArray, bool[]>(static one => [.. one.Cast<bool>()], static bits => new(bits)),
+        Of<StringBuilder, string>(static one => Limited(one, one.Length).ToString(), static text => new(text)),
+        Of<BitArray, bool[]>(static one => [.. Limited(one, one.Length).Cast<bool>()], static bits => new(bits)),
         Of<DictionaryEntry, object?[]>(static one => [one.Key, one.Value], static pair => new(pair[0]!, pair[1])),
         Of<Uri, (string Text, bool IsAbsolute)>(
             static one => (one.OriginalString, one.IsAbsoluteUri),
@@ -59,8 +59,9 @@ internal static class Surrogates
         Of<Regex, (string Pattern, RegexOptions Options, TimeSpan Timeout)>(
             static one => (one.ToString(), one.Options, one.MatchTimeout), static one => new(one.Pattern, one.Options, one.Timeout)),
         Of<BinaryData, (byte[] Bytes, string? MediaType)>(
-            static one => (one.ToArray(), one.MediaType), static one => new(one.Bytes, one.MediaType)),
-        Of<MemoryStream, (byte[] Bytes, long Position)>(static one => (one.ToArray(), one.CanSeek ? one.Position : 0), ToStream),
+            static one => (Limited(one, one.Length).ToArray(), one.MediaType), static one => new(one.Bytes, one.MediaType)),
+        Of<MemoryStream, (byte[] Bytes, long Position)>(
+            static one => one.CanSeek ? (Limited(one, one.Length).ToArray(), one.Position) : (one.ToArray(), 0), ToStream),
         Of<NameValueCollection, (string? Name, string?[]? Values)[]>(
             static one => [.. one.AllKeys.Select(name => (name, (string?[]?)one.GetValues(name)))], ToNameValues),
     ];
@@ -83,9 +84,9 @@ internal static class Surrogates
     private static Surrogate[] Generic<T, TValue>()
         where T : notnull =>
     [
-        Of<Memory<T>, T[]>(static one => one.ToArray(), static items => items),
-        Of<ReadOnlyMemory<T>, T[]>(static one => one.ToArray(), static items => items),
-        Of<ReadOnlySequence<T>, T[]>(static one => one.ToArray(), static items => new(items)),
+        Of<Memory<T>, T[]>(static one => Limited(one, one.Length).ToArray(), static items => items),
+        Of<ReadOnlyMemory<T>, T[]>(static one => Limited(one, one.Length).ToArray(), static items => items),
+        Of<ReadOnlySequence<T>, T[]>(static one => Limited(one, one.Length).ToArray(), static items => new(items)),
         Of<BlockingCollection<T>, (T[] Items, int Capacity, bool IsComplete)>(
             static one => ([.. one], one.BoundedCapacity, one.IsAddingCompleted), ToBlocking),
         OfWrapper<ReadOnlyCollection<T>, IList<T>>("Items", static inner => new(inner)),
@@ -97,6 +98,13 @@ internal static class Surrogates
     private static Surrogate Of<T, TContent>(Func<T, TContent> toContent, Func<TContent, T> fromContent)
         where T : notnull =>
         new(typeof(T), typeof(TContent), value => toContent((T)value), content => fromContent((TContent)content!));
+
+    // Each item needs at least one byte, so the content is not even copied.
+    private static T Limited<T>(T value, long items)
+    {
+        StateTooLargeException.ThrowIfExceeded(items);
+        return value;
+    }
 
     private static Surrogate OfWrapper<T, TInner>(string protectedProperty, Func<TInner, T> wrap)
         where T : notnull

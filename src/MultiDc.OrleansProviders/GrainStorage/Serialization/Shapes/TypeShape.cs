@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using MultiDc.OrleansProviders.GrainStorage.Json;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Serialization;
@@ -51,11 +52,18 @@ internal sealed class TypeShape
             var finder = new MemberFinder(type, Kind, isResource);
             Members = [.. finder.Members];
             UnstoredFields = [.. finder.UnstoredFields];
-            LazyGetters = [.. finder.LazyGetters];
+            InitializedMembers = [.. Members.Where(one => DependsOnInitializer(one) && !isResource(one.Type))];
+            if (type.IsDefined(typeof(GenerateSerializerAttribute), inherit: false))
+            {
+                UnmarkedMembers = [.. Members.Where(one => IsUnmarked(one) && !isResource(one.Type))];
+            }
         }
 
         IsPlatform = Platform.Owns(type);
         HasReliableEquality = !type.IsGenericType && (Platform.IsDotNet(type) || (IsPlatform && type.IsValueType)) && DefinesEquality(type);
+        PrintsItsMembers = Contract is JsonObjectContract
+            && (type.IsAssignableTo(typeof(ITuple))
+                || type.GetMethod(nameof(ToString), [])?.IsDefined(typeof(CompilerGeneratedAttribute)) == true);
         HasCallback = !IsPlatform && Contract.OnDeserializedCallbacks.Count > 0;
         DeclaresConverter = !IsPlatform
             && (Contract.Converter is not null || Array.Exists(Members, static one => one.IsConverted && !one.Type.IsEnum));
@@ -79,6 +87,9 @@ internal sealed class TypeShape
     /// <summary>An application's <c>Equals</c> is never relied on, because it often compares only an id.</summary>
     public bool HasReliableEquality { get; }
 
+    /// <summary>True for a record or a tuple, whose text includes that of all its members.</summary>
+    public bool PrintsItsMembers { get; }
+
     /// <summary>True if it has an <c>[OnDeserialized]</c> method.</summary>
     public bool HasCallback { get; }
 
@@ -93,7 +104,11 @@ internal sealed class TypeShape
 
     public FieldInfo[] UnstoredFields { get; } = [];
 
-    public PropertyInfo[] LazyGetters { get; } = [];
+    /// <summary>The members that JSON leaves to their initializers. <see cref="InitialFields"/> stores them.</summary>
+    public StateMember[] InitializedMembers { get; } = [];
+
+    /// <summary>The fields that the serializer which Orleans has generated for this type leaves out.</summary>
+    public StateMember[] UnmarkedMembers { get; } = [];
 
     /// <summary>The type that is read back. It differs for a library's internal subclass, and for the result of a query.</summary>
     public Type StoredType => field ??= Surrogate?.Type ?? Collection?.StoredType ?? PublicBaseOf(Type);
@@ -120,6 +135,27 @@ internal sealed class TypeShape
         }
 
         return visible == typeof(object) || visible == typeof(ValueType) || visible == typeof(Enum) ? type : visible;
+    }
+
+    private static bool IsUnmarked(StateMember member) =>
+        member is { Role: MemberRole.Exposed or MemberRole.Private, MayCacheHashCode: false } && !Platform.Owns(member.Owner);
+
+    private bool DependsOnInitializer(StateMember member)
+    {
+        if (Conversion != Conversion.None || member.Storage is null || member.MayCacheHashCode || Platform.Owns(member.Owner))
+        {
+            return false;
+        }
+
+        if (member.Property is null)
+        {
+            return true;
+        }
+
+        // JSON sets a scalar that has no public setter, and fills an object that it could create.
+        var type = Nullable.GetUnderlyingType(member.Type) ?? member.Type;
+        return member is { Property.Writable: false, IsArgument: false, IsConverted: false } && !Scalars.Includes(type)
+            && (type.IsValueType || Contracts.Of(type).DefaultCreator is null);
     }
 
     private Conversion FindConversion(JsonConverter? converter, JsonSerializerSettings settings)

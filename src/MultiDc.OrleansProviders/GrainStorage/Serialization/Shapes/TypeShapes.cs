@@ -12,7 +12,7 @@ internal sealed class TypeShapes(JsonSerializerSettings settings, IServiceProvid
 
     private static readonly Type[] ResourceTypes =
     [
-        typeof(Delegate), typeof(IEnumerator), typeof(IQueryable), typeof(IGrainBase), typeof(TimeProvider), typeof(Random),
+        typeof(Delegate), typeof(IEnumerator), typeof(IQueryable), typeof(IGrainBase), typeof(TimeProvider),
         typeof(WeakReference), typeof(WeakReference<>), typeof(Lazy<>),
     ];
 
@@ -27,7 +27,10 @@ internal sealed class TypeShapes(JsonSerializerSettings settings, IServiceProvid
     public bool HoldsResource(StateMember member, object? value) =>
         value is not null && (IsResourceIn(member, member.Type) || IsResourceIn(member, value.GetType()));
 
-    /// <summary>JSON fills the public members of an application's object, even if its class is disposable or also a service.</summary>
+    /// <summary>False for a resource, and for a plain object that serves as a lock.</summary>
+    public bool HoldsData(StateMember member, object? value) => value?.GetType() != typeof(object) && !HoldsResource(member, value);
+
+    /// <summary>JSON fills the public members of an application's object, even if its class is also a service.</summary>
     public bool IsResourceIn(StateMember member, Type type) =>
         member.Role != MemberRole.Data && IsResource(type)
         && (member.Role != MemberRole.Filled || Platform.Owns(type) || type.IsAssignableTo(typeof(Delegate)));
@@ -48,7 +51,7 @@ internal sealed class TypeShapes(JsonSerializerSettings settings, IServiceProvid
             return false;
         }
 
-        return type.IsAssignableTo(typeof(IDisposable)) || services?.IsService(type) == true
+        return (Platform.Owns(type) && type.IsAssignableTo(typeof(IDisposable))) || services?.IsService(type) == true
             || Array.Exists(ResourceNamespaces, one => type.Namespace?.StartsWith(one, StringComparison.Ordinal) == true);
     }
 }
