@@ -124,7 +124,7 @@ public sealed class JournalTests(Clusters clusters)
         await Diary("us").AddAsync(600_000);
         var exception = await Assert.ThrowsAsync<MultiDcRejectedException>(() => Diary("us").AddAsync(16_000_000));
         string[] texts = [exception.Message, Assert.Single(clusters["us"].Log.Of(6330), line => line.Contains(key))];
-        Assert.All(texts, text => Assert.Matches($@"logdiary/{key}.* 172\d{{5}} bytes; at most 16777216", text));
+        Assert.All(texts, text => Assert.Matches($@"logdiary/{key}.* at least \d+ bytes; at most 16777216", text));
         Assert.Equal(2, await Diary("us").CountAsync());
     }
 

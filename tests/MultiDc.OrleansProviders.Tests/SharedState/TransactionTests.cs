@@ -192,7 +192,7 @@ public sealed class TransactionTests(Clusters clusters)
     public async Task The_caller_learns_that_the_state_of_a_participant_is_too_large()
     {
         var exception = await Assert.ThrowsAnyAsync<OrleansTransactionException>(() => TransferAsync("us", 16_800_000));
-        Assert.Matches($@"purse/{b} has 168\d{{5}} bytes; at most 16777216", exception.ToString());
+        Assert.Matches($@"purse/{b} has at least \d+ bytes; at most 16777216", exception.ToString());
         Assert.Equal((1000, 1000), await BalancesAsync("us"));
     }
 
