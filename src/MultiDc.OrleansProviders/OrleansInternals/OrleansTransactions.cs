@@ -38,11 +38,13 @@ internal static class OrleansTransactions
     private static readonly NamedMember InfoId = Package.Declare("Orleans.Transactions.TransactionInfo").Value<Guid>("TransactionId");
     private static readonly NamedMember PendingStates = Record.Value<IEnumerable>("PendingStates");
     private static readonly NamedMember CommittedSequence = Record.Value<long>("CommittedSequenceId");
+    private static readonly NamedMember CommittedState = Record.Value<object>("CommittedState");
     private static readonly NamedMember RecordMetadata = Record.Value<object>("Metadata");
     private static readonly NamedType Metadata = Package.Declare($"{Abstractions}.TransactionalStateMetaData");
     private static readonly NamedMember CommitRecords = Metadata.Value<ICollection>("CommitRecords");
     private static readonly NamedType Prepare = Package.Declare($"{Abstractions}.PendingTransactionState`1");
     private static readonly NamedMember PrepareId = Prepare.Value<string>("TransactionId");
+    private static readonly NamedMember PreparedState = Prepare.Value<object>("State");
     private static readonly NamedMember PrepareTime = Prepare.Value<DateTime>("TimeStamp");
     private static readonly NamedMember PrepareManager = Prepare.Value<object>("TransactionManager");
     private static readonly NamedType Participant = Package.Declare("Orleans.Transactions.ParticipantId");
@@ -106,6 +108,12 @@ internal static class OrleansTransactions
     /// <summary>The prepared transactions in a transactional state.</summary>
     public static IEnumerable<object> PreparesOf(object? state) =>
         state is null ? [] : PendingStates.Get<IEnumerable?>(state)?.Cast<object>() ?? [];
+
+    /// <summary>The committed state and then the prepared ones, which have the following sequence numbers.</summary>
+    public static IEnumerable<object?> StatesOf(object state) =>
+        PreparesOf(state).Select(static prepare => PreparedState.Get<object?>(prepare)).Prepend(CommittedState.Get<object?>(state));
+
+    public static long CommittedNumberOf(object state) => CommittedSequence.Get<long>(state);
 
     public static Guid IdOf(object prepare) => Guid.Parse(PrepareId.Get<string>(prepare));
 
