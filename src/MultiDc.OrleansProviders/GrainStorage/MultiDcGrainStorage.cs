@@ -4,6 +4,7 @@ using MultiDc.Client;
 using MultiDc.Grains;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GrainStorage.Serialization;
+using MultiDc.OrleansProviders.GrainStorage.Serialization.Versions;
 using MultiDc.OrleansProviders.OrleansInternals;
 using MultiDc.OrleansProviders.Queries;
 using MultiDc.OrleansProviders.Queries.Runtime;
@@ -51,7 +52,7 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
 
     public bool IsCopying => !string.IsNullOrEmpty(options.CopyFrom);
 
-    private IGrainStorageSerializer Serializer => field ??= StateSerializer.For(services, options);
+    private StateSerializer Serializer => field ??= StateSerializer.For(services, options);
 
     private GrainIndexes Indexes => field ??= services.GetService<GrainIndexes>() ?? new(services, []);
 
@@ -82,7 +83,7 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
             var stored = await ReadOrCopyAsync<T>(key, stateName, grainId, cancellationToken);
             var etag = stored?.ETag ?? default;
             var former = grainState.ETag;
-            Fill(grainState, etag, stored?.Content ?? default);
+            Fill(grainState, ActivationOf(grainId), key, etag, stored?.Content ?? default);
             outboxes.Of<T>(ActivationOf(grainId))?.OnRead(key);
             IndexWriterOf(stateName, grainId)?.OnRead(etag, grainState.RecordExists ? grainState.State : null);
             if (journal?.MayGoOn(etag, grainState.State!, options.MergeJournals) == false)
@@ -103,11 +104,14 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
         var journal = JournalOf<T>(grainId);
         try
         {
-            var change = new StateChange(key, etag, Serialize(stateName, grainId, grainState.State)) { If = FenceOf(grainId) };
+            var activation = ActivationOf(grainId);
+            var former = Remainders.Find(activation, key, grainState.ETag) ?? await ReadRemainderAsync<T>(key, etag, cancellationToken);
+            var (content, remainder) = Serialize(stateName, grainId, grainState.State, former);
+            var change = new StateChange(key, etag, content) { If = FenceOf(grainId) };
             var written = journal is not null ? await SettleAsync(change, journal, cancellationToken)
                 : load is null ? await ChangePlainAsync<T>(stateName, grainId, change, grainState.ETag, cancellationToken)
                 : await load.WriteAsync(() => ChangeAsync(change with { Then = [holds.Renew(key)] }, grainState.ETag, cancellationToken));
-            grainState.ETag = written.Text;
+            grainState.ETag = Remainders.Remember(activation, key, written, remainder);
             grainState.RecordExists = true;
         }
         catch (Exception exception) when (journal is not null)
@@ -124,7 +128,7 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
         {
             if (await store.ReadAsync(key, cancellationToken) is { } stored && stored.ETag == etag)
             {
-                var before = Serializer.Deserialize<T>(stored.Content);
+                var before = Serializer.Deserialize<T>(new(stored.Content));
                 RefusedPrepares.Send(ActivationOf(grainId)!.GrainReference, stateName, grainState.State, before, refusal.Message);
             }
 
@@ -145,7 +149,8 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
             If = FenceOf(grainId),
             Then = IsCopying ? [Mark(connection.Keys.CopyMark(grainId, stateName))] : [],
         };
-        Fill(grainState, await ChangePlainAsync<T>(stateName, grainId, change, grainState.ETag, cancellationToken), default);
+        var cleared = await ChangePlainAsync<T>(stateName, grainId, change, grainState.ETag, cancellationToken);
+        Fill(grainState, ActivationOf(grainId), change.Key, cleared, default);
     }
 
     /// <summary>Stores a copied state, unless its key has changed or it has a mark. The mark keeps a cleared state away.</summary>
@@ -165,7 +170,7 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
     }
 
     /// <summary>The state that a grain would get from this content.</summary>
-    public T Deserialize<T>(ReadOnlyMemory<byte> content) => Serializer.Deserialize<T>(content) ?? New<T>();
+    public T Deserialize<T>(ReadOnlyMemory<byte> content) => Serializer.Deserialize<T>(new(content)) ?? New<T>();
 
     public static WriteOperation Mark(string key) => Do.PutBytes(key, StoredValue.Of([]));
 
@@ -182,6 +187,12 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
             : stored;
     }
 
+    // If the state has changed since, the write fails anyway.
+    private async Task<Remainder> ReadRemainderAsync<T>(string key, StateETag etag, CancellationToken cancellationToken) =>
+        await store.ReadAsync(key, cancellationToken) is { } stored && stored.ETag == etag
+            ? Serializer.DeserializeForWrite<T>(new(stored.Content)).Remainder
+            : Remainder.None;
+
     private async Task<StateETag> LoadAsync<T>(
         string stateName, IGrainContext grain, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
@@ -190,9 +201,9 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
         try
         {
             var (etag, content) = await holds.TakeAsync(
-                key, read, () => Serialize(stateName, grain.GrainId, New<T>()), fence.Of(grain.GrainId, grain),
+                key, read, () => Serialize(stateName, grain.GrainId, New<T>(), Remainder.None).Content, fence.Of(grain.GrainId, grain),
                 grain.GetComponent<Ownership>()?.Claim is not null, cancellationToken);
-            Fill(grainState, etag, content);
+            Fill(grainState, grain, key, etag, content);
             return etag;
         }
         catch (MultiDcRejectedException held) when (held.Reason == RejectionReason.PreconditionFailed)
@@ -296,13 +307,13 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
         + "perhaps in another cluster. Retry the call: the next activation reads what is stored.", null, etag);
 
     /// <summary>The bytes of a state. It throws if they cannot be stored, and makes no call to MultiDc.</summary>
-    private ReadOnlyMemory<byte> Serialize<T>(string stateName, GrainId grainId, T state)
+    private (ReadOnlyMemory<byte> Content, Remainder Remainder) Serialize<T>(string stateName, GrainId grainId, T state, Remainder former)
     {
         try
         {
-            var content = Serializer.Serialize(state).ToMemory();
+            var (content, remainder) = Serializer.Serialize(state, former);
             metrics.StateBytes.Record(content.Length);
-            return content;
+            return (content, remainder);
         }
         catch (StateTooLargeException tooLarge)
         {
@@ -313,11 +324,12 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
         }
     }
 
-    private void Fill<T>(IGrainState<T> grainState, StateETag etag, ReadOnlyMemory<byte> content)
+    private void Fill<T>(IGrainState<T> grainState, IGrainContext? activation, string key, StateETag etag, ReadOnlyMemory<byte> content)
     {
         var exists = etag != default;
-        grainState.State = exists ? Deserialize<T>(content) : New<T>();
-        grainState.ETag = etag.Text;
+        var (state, remainder) = exists ? Serializer.DeserializeForWrite<T>(new(content)) : (New<T>(), Remainder.None);
+        grainState.State = state ?? New<T>();
+        grainState.ETag = Remainders.Remember(activation, key, etag, remainder);
         grainState.RecordExists = exists;
     }
 
@@ -337,7 +349,7 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
     private bool IsBlank<T>(StoredState? stored) =>
         stored is null
         || (OrleansTypes.IsTransactionalState(typeof(T))
-            && OrleansTransactions.IsNeverChanged(Serializer.Deserialize<T>(stored.Content)));
+            && OrleansTransactions.IsNeverChanged(Serializer.Deserialize<T>(new(stored.Content))));
 
     private T New<T>() => activators.GetActivator<T>().Create();
 }

@@ -17,7 +17,7 @@ public sealed class LimitTests : StoredStateTests
         var chain = Enumerable.Range(0, 1_000_000).Aggregate(new Edit(null, 0), static (previous, number) => new(previous, number));
         await RequireRefusalAsync(silo, chain, "nested too deeply");
         await RequireRefusalAsync(silo, new Positional<int, (Edit, int)>(1, (chain, 1)), "nested too deeply");
-        await RequireRefusalAsync(silo, new Hiding(chain), "nested too deeply");
+        await RequireRefusalAsync(silo, new Hiding<Edit>(chain), "nested too deeply");
     }
 
     [Theory]
@@ -50,8 +50,8 @@ public sealed class LimitTests : StoredStateTests
         await RequireBoundedRefusalAsync(silo, pieces);
         await RequireBoundedRefusalAsync(silo, new Positional<int, byte[]>(1, bytes));
         await RequireBoundedRefusalAsync(silo, new Positional<int, ReadOnlyMemory<byte>>(1, bytes));
-        await RequireBoundedRefusalAsync(silo, new Hiding(pieces));
-        await RequireBoundedRefusalAsync(silo, new Hiding(new StringBuilder().Append('a', 6 * Limit)));
+        await RequireBoundedRefusalAsync(silo, new Hiding<List<byte[]>>(pieces));
+        await RequireBoundedRefusalAsync(silo, new Hiding<StringBuilder>(new StringBuilder().Append('a', 6 * Limit)));
         await RequireBoundedRefusalAsync(silo, new List<string> { new('\n', 6 * Limit) });
     }
 
@@ -86,7 +86,8 @@ public sealed class LimitTests : StoredStateTests
         }
     }
 
-    internal sealed class Hiding(object? hidden)
+    internal sealed class Hiding<T>(T? hidden)
+        where T : class
     {
         public Hiding()
             : this(null)
@@ -95,7 +96,7 @@ public sealed class LimitTests : StoredStateTests
 
         public string Name { get; set; } = "";
 
-        public object? Reveal() => hidden;
+        public T? Reveal() => hidden;
     }
 
     [GenerateSerializer]

@@ -32,7 +32,7 @@ public sealed class StatePageTests : StoredStateTests
             silo.AddMultiDcGrainStorageAsDefault(options => options.StrictStateChecks = false);
             #endregion
         });
-        var state = new LimitTests.Hiding(new Random(7)) { Name = "Ada" };
+        var state = new LimitTests.Hiding<Random>(new(7)) { Name = "Ada" };
         await Assert.ThrowsAsync<MultiDcRejectedException>(() => RoundTripAsync(Json, state));
         Assert.Equal("Ada", (await RoundTripAsync(lenient, state)).Name);
         Assert.Contains("State.hidden", Assert.Single(Log.Of(DifferenceEvent)), StringComparison.Ordinal);

@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using MultiDc.OrleansProviders.GrainStorage.Serialization;
 using MultiDc.OrleansProviders.GrainStorage.Serialization.Checks;
 using MultiDc.OrleansProviders.GrainStorage.Serialization.Shapes;
+using MultiDc.OrleansProviders.GrainStorage.Serialization.Versions;
 using Newtonsoft.Json;
 using Orleans.Serialization;
 using Orleans.Storage;
@@ -22,8 +23,8 @@ internal sealed class CompatibleJson
 
     private readonly TypeShapes shapes;
     private readonly StateTypes types;
-    private readonly JsonSerializerSettings writing;
-    private readonly JsonSerializerSettings writingHidden;
+    private readonly Dictionary<(bool IncludesHidden, bool WritesUnknown), JsonSerializerSettings> writing = [];
+    private readonly JsonSerializerSettings readingFormat1;
     private readonly JsonSerializerSettings reading;
     private readonly JsonSerializerSettings readingWithoutCallbacks;
 
@@ -37,8 +38,17 @@ internal sealed class CompatibleJson
             DefaultValueHandling = DefaultValueHandling.Include,
             NullValueHandling = NullValueHandling.Include,
         };
-        writing = new(complete) { ContractResolver = new WritingResolver(shapes, includesHidden: false, probesSetters: true) };
-        writingHidden = new(complete) { ContractResolver = new WritingResolver(shapes, includesHidden: true, probesSetters: false) };
+        bool[] choices = [false, true];
+        foreach (var includesHidden in choices)
+        {
+            foreach (var writesUnknown in choices)
+            {
+                var resolver = new WritingResolver(shapes, includesHidden, writesUnknown);
+                writing[(includesHidden, writesUnknown)] = new(complete) { ContractResolver = resolver };
+            }
+        }
+
+        readingFormat1 = new(settings) { ContractResolver = UnknownJson.NewReportingResolver() };
         reading = new(complete) { ContractResolver = new ReadingResolver(shapes, runsCallbacks: true) };
         readingWithoutCallbacks = new(complete) { ContractResolver = new ReadingResolver(shapes, runsCallbacks: false) };
     }
@@ -70,23 +80,28 @@ internal sealed class CompatibleJson
     };
 
     /// <summary>Writes format 2. It includes the non-public members with <c>[Id]</c> only if the state then reads back better.</summary>
-    public Attempt Write(object? state, Type type)
+    public Attempt Write(object? state, Type type, StateWrite write)
     {
-        var visible = Write(state, type, includesHidden: false);
+        var visible = Write(state, type, write, includesHidden: false);
         if (!LacksHiddenMember(visible))
         {
             return visible;
         }
 
-        var withHidden = Write(state, type, includesHidden: true);
+        var withHidden = Write(state, type, write, includesHidden: true);
         return withHidden.IsBetterThan(visible) ? withHidden : visible;
     }
 
-    public object? Read(ReadOnlyMemory<byte> content, Type type)
-    {
-        using var call = new JsonCall(shapes);
-        return Read(content, type, content.Span is [CompleteMark, ..] ? reading : shapes.Settings);
-    }
+    public object? Read(ReadOnlyMemory<byte> content, Type type, StateRead read) =>
+        Read(content, new Target(type, content.Span is [CompleteMark, ..] ? reading : readingFormat1, read.Enums), read);
+
+    /// <summary>Reads a value in format 2 that an exact copy has taken over, into the existing object if there is one.</summary>
+    public object? ReadPart(string json, Type type, object? existing, StateRead read) =>
+        Read(Utf8.GetBytes(json), new Target(type, reading, read.Enums, existing), read);
+
+    // A string of the whole JSON would be twice its size.
+    public static JsonTextReader ReaderOf(ReadOnlyMemory<byte> content) =>
+        new(new StreamReader(new BinaryData(content).ToStream(), bufferSize: 256));
 
     private static JsonConverter Corrected(JsonConverter converter) => converter switch
     {
@@ -101,33 +116,35 @@ internal sealed class CompatibleJson
 
     private static bool IsHidden(StateMember member) => member is { Property: null, Role: MemberRole.Data };
 
-    private Attempt Write(object? state, Type type, bool includesHidden)
+    private Attempt Write(object? state, Type type, StateWrite write, bool includesHidden)
     {
-        using var call = new JsonCall(shapes);
+        using var call = new JsonCall(shapes) { Write = write };
 
         // If ordinary JSON fails, the exact copy either succeeds or reports the member and the reason.
-        if (Contracts.TryGet(() => Serialize(state, type, includesHidden ? writingHidden : writing)) is not byte[] content)
+        if (Contracts.TryGet(() => Serialize(state, type, writing[(includesHidden, write.HasUnknown)], call)) is not byte[] content)
         {
             return new(null, []);
         }
 
         var differences = (List<Difference>?)Contracts.TryGet(() => ReadBack.Check(
-            shapes, state, callbacks => Read(content, type, callbacks ? reading : readingWithoutCallbacks),
-            member => includesHidden && IsHidden(member)));
+            shapes, state, callbacks => Deserialize(content, new(type, callbacks ? reading : readingWithoutCallbacks), new()),
+            member => includesHidden && IsHidden(member), write.Types));
 
         // A field that only looked like its initial value needs an exact copy, because silos of 0.6.0 skip it here.
         return differences is null || call.HasRestoredField ? new(null, []) : new(content, differences);
     }
 
-    private byte[] Serialize(object? state, Type type, JsonSerializerSettings settings)
+    private byte[] Serialize(object? state, Type type, JsonSerializerSettings settings, JsonCall call)
     {
         using var stream = new SizeLimitedStream();
         stream.WriteByte(CompleteMark);
         using (var writer = new DepthLimitedWriter(new StreamWriter(stream, Utf8, bufferSize: 256, leaveOpen: true), settings.MaxDepth))
         {
-            var serializer = JsonSerializer.CreateDefault(settings);
-            serializer.SerializationBinder = types.BinderFor(type);
+            var serializer = NewSerializer(settings, type, call.Ids);
+            call.UnknownWriter = call.Write!.HasUnknown ? new(writer, call.Ids) : null;
+            call.Write.BeginAttempt();
             serializer.Serialize(writer, state, type);
+            call.Write.EndAttempt();
         }
 
         var bytes = stream.GetBuffer().AsSpan(0, (int)stream.Length);
@@ -135,20 +152,80 @@ internal sealed class CompatibleJson
         return (isMarked ? bytes : bytes[1..]).ToArray();
     }
 
-    private object? Read(ReadOnlyMemory<byte> content, Type type, JsonSerializerSettings settings)
+    // Each pass settles the names of one level, because the members of a skipped object are not seen.
+    private object? Read(ReadOnlyMemory<byte> content, Target target, StateRead read)
+    {
+        using var call = new JsonCall(shapes);
+        var state = Deserialize(content, target, call.Ids);
+        call.Skipped.RemoveAll(static one => !one.IsMissing());
+        if (call.Skipped.Count == 0 || (!read.PrecedesWrite && call.Skipped.TrueForAll(static one => StoredJson.FindNamesake(one) is null)))
+        {
+            return state;
+        }
+
+        var stored = (StoredJson?)Contracts.TryGet(() => new StoredJson(content));
+        if (stored?.Respell(call.Skipped) is { } respelled)
+        {
+            return Read(respelled, target, read);
+        }
+
+        var source = new StoredSource(StoredForm.Json, call.Ids.Read);
+        foreach (var skipped in call.Skipped.Where(one => !shapes.Of(one.Contract.UnderlyingType).Declares(one.Name)))
+        {
+            if (call.Ids.HasMissedObject)
+            {
+                read.Obstacle ??= UnknownMemberException.Describe(skipped.Name, "it shares an object with another member");
+            }
+            else if (stored?.Find(skipped, source) is { } member)
+            {
+                read.Unknown.Add((skipped.Owner, member));
+            }
+            else
+            {
+                read.Obstacle ??= UnknownMemberException.Describe(skipped.Name, "it was not read from standard JSON");
+            }
+        }
+
+        return state;
+    }
+
+    private object? Deserialize(ReadOnlyMemory<byte> content, Target target, ObjectIds ids)
     {
         try
         {
-            // A string of the whole JSON would be twice its size.
-            using var reader = new JsonTextReader(new StreamReader(new BinaryData(content).ToStream(), bufferSize: 256));
-            var serializer = JsonSerializer.CreateDefault(settings);
+            using var reader = ReaderOf(content);
+            var serializer = NewSerializer(target.Settings, target.Type, ids);
             serializer.CheckAdditionalContent = true;
-            serializer.SerializationBinder = types.BinderFor(type);
-            return serializer.Deserialize(reader, type);
+            if (target.Enums is { } enums)
+            {
+                serializer.Converters.Add(new EnumReader(enums));
+            }
+
+            if (target.Existing is null)
+            {
+                return serializer.Deserialize(reader, target.Type);
+            }
+
+            serializer.Populate(reader, target.Existing);
+            return target.Existing;
         }
         finally
         {
             SharedValues.Forget();
         }
     }
+
+    private JsonSerializer NewSerializer(JsonSerializerSettings settings, Type type, ObjectIds ids)
+    {
+        var serializer = JsonSerializer.CreateDefault(settings);
+        serializer.SerializationBinder = types.BinderFor(type);
+        if (settings.ReferenceResolverProvider is null)
+        {
+            serializer.ReferenceResolver = ids;
+        }
+
+        return serializer;
+    }
+
+    private readonly record struct Target(Type Type, JsonSerializerSettings Settings, EnumTranslation? Enums = null, object? Existing = null);
 }

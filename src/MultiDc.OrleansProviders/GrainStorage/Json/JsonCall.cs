@@ -1,4 +1,5 @@
 using MultiDc.OrleansProviders.GrainStorage.Serialization.Shapes;
+using MultiDc.OrleansProviders.GrainStorage.Serialization.Versions;
 
 namespace MultiDc.OrleansProviders.GrainStorage.Json;
 
@@ -23,6 +24,15 @@ internal sealed class JsonCall : IDisposable
 
     /// <summary>True if a read has replaced the initial value of a field.</summary>
     public bool HasRestoredField { get; set; }
+
+    /// <summary>The stored members that a read has not found in their classes.</summary>
+    public List<SkippedMember> Skipped => field ??= [];
+
+    public ObjectIds Ids => field ??= new();
+
+    public StateWrite? Write { get; init; }
+
+    public UnknownJsonWriter? UnknownWriter { get; set; }
 
     public void Dispose() => current = outer;
 }

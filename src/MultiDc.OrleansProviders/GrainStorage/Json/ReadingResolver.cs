@@ -57,6 +57,7 @@ internal sealed class ReadingResolver(TypeShapes shapes, bool runsCallbacks) : N
             TolerateNull(property, needsArguments);
         }
 
+        UnknownJson.ReportFrom(contract);
         return contract;
     }
 

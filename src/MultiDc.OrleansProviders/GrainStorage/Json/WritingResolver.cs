@@ -9,7 +9,7 @@ namespace MultiDc.OrleansProviders.GrainStorage.Json;
 /// Omits the default of a struct or a converted member unless it must override an initial value. Many such defaults cannot be written or
 /// read, such as that of <c>ImmutableArray</c>.
 /// </summary>
-internal sealed class WritingResolver(TypeShapes shapes, bool includesHidden, bool probesSetters) : NonBlockingResolver
+internal sealed class WritingResolver(TypeShapes shapes, bool includesHidden, bool writesUnknown) : NonBlockingResolver
 {
     // JSON would name such a key by its ToString, which prints all that it refers to, and could not read it back.
     protected override JsonDictionaryContract CreateDictionaryContract(Type objectType)
@@ -33,7 +33,7 @@ internal sealed class WritingResolver(TypeShapes shapes, bool includesHidden, bo
 
         foreach (var property in contract.Properties.Where(static one => one is { Ignored: false, Readable: true }))
         {
-            if (probesSetters && property.ShouldSerialize is null && SetterProbe.For(objectType, property) is { } probe)
+            if (!includesHidden && property.ShouldSerialize is null && SetterProbe.For(objectType, property) is { } probe)
             {
                 property.ShouldSerialize = probe.MustCall;
             }
@@ -54,6 +54,11 @@ internal sealed class WritingResolver(TypeShapes shapes, bool includesHidden, bo
         }
 
         InitialMembers.AddTo(contract, shapes);
+        if (writesUnknown)
+        {
+            UnknownJson.WriteWith(contract);
+        }
+
         return contract;
     }
 

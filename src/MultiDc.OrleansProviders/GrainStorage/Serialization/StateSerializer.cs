@@ -4,9 +4,13 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using MultiDc.Client;
 using MultiDc.OrleansProviders.GrainStorage.Json;
+using MultiDc.OrleansProviders.GrainStorage.Serialization.Binary;
 using MultiDc.OrleansProviders.GrainStorage.Serialization.Checks;
 using MultiDc.OrleansProviders.GrainStorage.Serialization.Exact;
 using MultiDc.OrleansProviders.GrainStorage.Serialization.Shapes;
+using MultiDc.OrleansProviders.GrainStorage.Serialization.Versions;
+using Newtonsoft.Json;
+using Newtonsoft.Json.Serialization;
 using Orleans.Serialization;
 using Orleans.Storage;
 
@@ -25,6 +29,7 @@ internal sealed class StateSerializer : IGrainStorageSerializer
     private readonly StateWarnings warnings;
     private readonly BinaryState binary;
     private readonly ExactJson exact;
+    private readonly StateEnums enums;
 
     // Null if the application has chosen its own serializer.
     private readonly CompatibleJson? compatible;
@@ -37,11 +42,10 @@ internal sealed class StateSerializer : IGrainStorageSerializer
         var types = new StateTypes(services, shapes);
         warnings = new(services.GetRequiredService<ILogger<StateWarnings>>());
         binary = new(services.GetRequiredService<Serializer>(), shapes);
-        exact = new(shapes, types);
-        if (CompatibleJson.CanReplace(services, Configured, settings))
-        {
-            compatible = new(shapes, types);
-        }
+        enums = new(types);
+        var json = new CompatibleJson(shapes, types);
+        exact = new(shapes, types, json);
+        compatible = CompatibleJson.CanReplace(services, Configured, settings) ? json : null;
     }
 
     /// <summary>The serializer in the options, which checks nothing.</summary>
@@ -53,28 +57,34 @@ internal sealed class StateSerializer : IGrainStorageSerializer
         Instances.GetValue(options, one => new(services, one));
 
     /// <exception cref="StateTooLargeException">The state exceeds the limit. Its full size is not known.</exception>
-    public BinaryData Serialize<T>(T? input)
+    public BinaryData Serialize<T>(T? input) => Write(input, new(shapes), EnumTable.Empty);
+
+    /// <summary>Writes a state that replaces a stored one, and keeps the remainder of that one.</summary>
+    /// <exception cref="StateTooLargeException">The state exceeds the limit. Its full size is not known.</exception>
+    public (BinaryData Content, Remainder Remainder) Serialize<T>(T? input, Remainder remainder)
     {
-        var content = Write(input);
-        StateTooLargeException.ThrowIfExceeded(content.Length);
-        return content;
+        // This comes first in any case, because it refuses a state that is too large or too deep to be searched.
+        var write = new StateWrite(shapes);
+        var content = Write(input, write, remainder.Enums);
+        try
+        {
+            var next = remainder.PassOn(shapes, input, write);
+            return (write.HasUnknown ? Write(input, write, remainder.Enums) : content, next);
+        }
+        catch (UnknownMemberException exception)
+        {
+            throw new MultiDcRejectedException(
+                RejectionReason.InvalidArgument, $"A state of type {TypeNames.Short(typeof(T))} was not written. {exception.Message}");
+        }
     }
 
-    public T? Deserialize<T>(BinaryData input)
+    public T? Deserialize<T>(BinaryData input) => Read<T>(input, precedesWrite: false).State;
+
+    /// <summary>Reads a state that may be written again.</summary>
+    public (T? State, Remainder Remainder) DeserializeForWrite<T>(BinaryData input)
     {
-        var content = input.ToMemory();
-        if (BinaryState.IsFormatOf(content.Span))
-        {
-            return binary.Read<T>(content.Span);
-        }
-
-        // The application may have changed Orleans' JSON settings since the state was written.
-        if (Configured is JsonGrainStorageSerializer && ExactFormat.TryFind(content, out var copy))
-        {
-            return (T?)exact.Read(copy, typeof(T));
-        }
-
-        return compatible is null ? Configured.Deserialize<T>(input) : (T?)compatible.Read(content, typeof(T));
+        var (state, read) = Read<T>(input, precedesWrite: true);
+        return (state, Remainder.Of(shapes, state, read));
     }
 
     /// <inheritdoc cref="AreEqual{T}"/>
@@ -86,25 +96,112 @@ internal sealed class StateSerializer : IGrainStorageSerializer
     public bool AreEqual<T>(BinaryData one, BinaryData other) =>
         StateComparer.Compare(shapes, Deserialize<T>(one), Deserialize<T>(other)).TrueForAll(static found => !found.IsInStoredData);
 
-    private BinaryData Write<T>(T? input)
+    private static StoredForm FormOf(ReadOnlySpan<byte> content)
     {
-        if (options.StateFormat == GrainStateFormat.Binary)
+        if (BinaryState.IsFormatOf(content))
         {
-            var attempt = binary.Write(input);
+            return StoredForm.Binary;
+        }
+
+        return content.StartsWith("#\n"u8) ? StoredForm.Exact : StoredForm.Json;
+    }
+
+    private (T? State, StateRead Read) Read<T>(BinaryData input, bool precedesWrite)
+    {
+        var content = input.ToMemory();
+        var form = FormOf(content.Span);
+
+        // The end of a text could imitate a table, and so could the output of the application's serializer.
+        var mayHaveEnums = typeof(T) != typeof(string) && (compatible is not null || form != StoredForm.Json);
+        var table = mayHaveEnums ? EnumTable.Find(content.Span, form) : null;
+        var read = new StateRead { PrecedesWrite = precedesWrite, StoredEnums = table, Enums = enums.TranslationFor(table) };
+        if (form == StoredForm.Binary)
+        {
+            return (ReadBinary<T>(content, read), read);
+        }
+
+        // The application may have changed Orleans' JSON settings since the state was written.
+        if (Configured is JsonGrainStorageSerializer && ExactFormat.TryFind(content, out var copy))
+        {
+            return ((T?)exact.Read(copy, typeof(T), read), read);
+        }
+
+        return (compatible is null ? Configured.Deserialize<T>(input) : (T?)compatible.Read(content, typeof(T), read), read);
+    }
+
+    private T? ReadBinary<T>(ReadOnlyMemory<byte> content, StateRead read)
+    {
+        var state = binary.Read<T>(content, read, out var hasNewMembers);
+        if (read.Enums is not { IsRenumbered: true })
+        {
+            read.Enums?.EncounterAll();
+            return state;
+        }
+
+        // Orleans has taken the numbers as they are. An exact copy translates them all, so none may come from an initializer.
+        if (hasNewMembers || exact.Write(state, typeof(T), new(shapes), widensNumbers: false) is not { Differences: [], Content: { } copy }
+            || !ExactFormat.TryFind(copy, out var inner))
+        {
+            throw new JsonSerializationException(
+                $"A binary state of type {TypeNames.Short(typeof(T))} cannot be read, because both its members and the numbers of an "
+                + "enum have changed. Give the values of that enum their former numbers.");
+        }
+
+        return (T?)exact.Read(inner, typeof(T), new() { Enums = read.Enums });
+    }
+
+    private BinaryData Write<T>(T? input, StateWrite write, EnumTable foreign)
+    {
+        var content = WriteChecked(input, write) is { } attempt
+            ? new(WithEnums(Accept(typeof(T), attempt), input, enums.TableFor(typeof(T), write.Types, foreign)))
+            : Configured.Serialize(input);
+        StateTooLargeException.ThrowIfExceeded(content.Length);
+        return content;
+    }
+
+    private byte[] WithEnums(byte[] content, object? state, EnumTable table)
+    {
+        if (state is null || table.IsEmpty)
+        {
+            return content;
+        }
+
+        var skipsMembers = shapes.Of(state.GetType()) is
+            { Kind: ShapeKind.Object, Conversion: Conversion.None, Contract: JsonObjectContract { ExtensionDataSetter: null } };
+        return table.AddTo(content, FormOf(content), skipsMembers);
+    }
+
+    // Null if the application's own serializer writes the state. Unknown members cannot move into or out of the binary format.
+    private Attempt? WriteChecked<T>(T? input, StateWrite write)
+    {
+        var unknown = write.FirstUnknown;
+        if (unknown is null ? options.StateFormat == GrainStateFormat.Binary : unknown.Source.Form == StoredForm.Binary)
+        {
+            var attempt = binary.Write(input, write);
             if (attempt.Content is not null)
             {
-                return Accept(typeof(T), attempt);
+                return attempt;
+            }
+
+            if (unknown is not null)
+            {
+                throw UnknownMemberException.Of(unknown, $"the state no longer fits the binary format: {attempt.Failure!.TrimEnd('.')}");
             }
 
             warnings.OnNotBinary(typeof(T), attempt.Failure!);
         }
 
-        return compatible is null ? Configured.Serialize(input) : Accept(typeof(T), WriteJson(compatible, input, typeof(T)));
+        if (unknown?.Source.Form == StoredForm.Exact)
+        {
+            return exact.Write(input, typeof(T), write, widensNumbers: !options.StrictStateChecks);
+        }
+
+        return compatible is null ? null : WriteJson(compatible, input, typeof(T), write);
     }
 
-    private Attempt WriteJson(CompatibleJson json, object? state, Type type)
+    private Attempt WriteJson(CompatibleJson json, object? state, Type type, StateWrite write)
     {
-        var plain = json.Write(state, type);
+        var plain = json.Write(state, type, write);
         if (plain.HasNothing(options.StrictStateChecks ? Severity.Expected : Severity.Doubtful))
         {
             return plain;
@@ -112,16 +209,16 @@ internal sealed class StateSerializer : IGrainStorageSerializer
 
         try
         {
-            var copy = exact.Write(state, type, widensNumbers: !options.StrictStateChecks);
+            var copy = exact.Write(state, type, write, widensNumbers: !options.StrictStateChecks);
             return plain.IsAcceptable(Refused) && !(copy.IsAcceptable(Refused) && copy.IsBetterThan(plain)) ? plain : copy;
         }
-        catch (StateTooLargeException) when (plain.IsAcceptable(Refused))
+        catch (Exception exception) when (exception is StateTooLargeException or UnknownMemberException && plain.IsAcceptable(Refused))
         {
             return plain;
         }
     }
 
-    private BinaryData Accept(Type type, Attempt attempt)
+    private byte[] Accept(Type type, Attempt attempt)
     {
         if (!attempt.IsAcceptable(Refused))
         {
@@ -140,6 +237,6 @@ internal sealed class StateSerializer : IGrainStorageSerializer
             warnings.OnPrivateField(member);
         }
 
-        return new(attempt.Content!);
+        return attempt.Content!;
     }
 }

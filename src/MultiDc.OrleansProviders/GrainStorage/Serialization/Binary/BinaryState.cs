@@ -1,10 +1,12 @@
 using System.Buffers;
 using MultiDc.OrleansProviders.GrainStorage.Serialization.Checks;
 using MultiDc.OrleansProviders.GrainStorage.Serialization.Shapes;
+using MultiDc.OrleansProviders.GrainStorage.Serialization.Versions;
 using Newtonsoft.Json.Serialization;
 using Orleans.Serialization;
+using Orleans.Serialization.Session;
 
-namespace MultiDc.OrleansProviders.GrainStorage.Serialization;
+namespace MultiDc.OrleansProviders.GrainStorage.Serialization.Binary;
 
 /// <summary>Format 1 of binary state: a header at which JSON readers fail, followed by Orleans' binary format.</summary>
 internal sealed class BinaryState(Serializer orleans, TypeShapes shapes)
@@ -13,20 +15,58 @@ internal sealed class BinaryState(Serializer orleans, TypeShapes shapes)
 
     public static bool IsFormatOf(ReadOnlySpan<byte> content) => content.StartsWith(Header);
 
-    public T? Read<T>(ReadOnlySpan<byte> content) => orleans.Deserialize<T>(content[Header.Length..]);
+    /// <param name="content">The stored state.</param>
+    /// <param name="read">Receives its unknown members.</param>
+    /// <param name="hasNewMembers">True if a member may have kept its initial value. It is found only if the enums are renumbered.</param>
+    public T? Read<T>(ReadOnlyMemory<byte> content, StateRead read, out bool hasNewMembers)
+    {
+        using var reading = orleans.SessionPool.GetSession();
+        var state = orleans.Deserialize<T>(content.Span[Header.Length..], reading);
+        hasNewMembers = false;
+        if (!read.PrecedesWrite && read.Enums is not { IsRenumbered: true })
+        {
+            return state;
+        }
+
+        using var writing = orleans.SessionPool.GetSession();
+        var fields = reading.ReferencedObjects.CurrentReferenceId;
+        var again = TrySerialize(state, writing);
+        hasNewMembers = writing.ReferencedObjects.CurrentReferenceId != fields;
+        if (again is { } written && !content.Span.StartsWith(written.Span))
+        {
+            new UnknownFields(reading, writing, read).Find(content[Header.Length..], written[Header.Length..]);
+        }
+        else if (again is null && UnknownFields.FindSkipped(reading))
+        {
+            read.Obstacle = "It has stored members that this version of the class lacks, and the class no longer fits the binary format.";
+        }
+
+        return state;
+    }
 
     /// <summary>Fails for a state that JSON may preserve better.</summary>
-    public Attempt Write<T>(T state)
+    public Attempt Write<T>(T state, StateWrite write)
     {
         try
         {
-            var buffer = new DepthLimitedBuffer();
-            buffer.Write(Header);
-            orleans.Serialize(state, buffer);
+            using var session = orleans.SessionPool.GetSession();
+            var content = Serialize(state, session);
+            if (write.HasUnknown)
+            {
+                var whole = new DepthLimitedBuffer();
+                whole.Write(Header);
+                WireWriter.Insert(session, content[Header.Length..], write, whole);
+                content = whole.Written;
+            }
+
             string? obstacle = null;
             var differences = StateComparer.Compare(
-                shapes, state, Read<T>(buffer.WrittenSpan),
-                (shape, written, read, path) => obstacle ??= FindObstacle(shape, written, read, path));
+                shapes, state, orleans.Deserialize<T>(content.Span[Header.Length..]),
+                (shape, written, read, path) =>
+                {
+                    obstacle ??= FindObstacle(shape, written, read, path);
+                    write.Types.Add(shape.Type);
+                });
             if (obstacle is not null)
             {
                 return Attempt.Failed(obstacle);
@@ -37,14 +77,35 @@ internal sealed class BinaryState(Serializer orleans, TypeShapes shapes)
                 return Attempt.Failed($"{difference.Path} would change. It may lack an [Id], or contain half of an emoji.");
             }
 
-            return new(buffer.WrittenSpan.ToArray(), differences);
+            return new(content.ToArray(), differences);
         }
-        catch (Exception exception) when (StateTooLargeException.AllowsAnotherAttempt(exception))
+        catch (Exception exception) when (exception is not UnknownMemberException && StateTooLargeException.AllowsAnotherAttempt(exception))
         {
             var cause = exception.GetBaseException();
             var remedy = cause is CodecNotFoundException ? " Mark it with [GenerateSerializer], and its members with [Id]." : "";
             return Attempt.Failed(cause.Message + remedy);
         }
+    }
+
+    private ReadOnlyMemory<byte>? TrySerialize<T>(T state, SerializerSession session)
+    {
+        try
+        {
+            return Serialize(state, session);
+        }
+        catch (Exception exception) when (exception is not OutOfMemoryException)
+        {
+            // The state can still be read. Its next write chooses another format, or reports the reason.
+            return null;
+        }
+    }
+
+    private ReadOnlyMemory<byte> Serialize<T>(T state, SerializerSession session)
+    {
+        var buffer = new DepthLimitedBuffer();
+        buffer.Write(Header);
+        orleans.Serialize(state, buffer, session);
+        return buffer.Written;
     }
 
     // Finds code that a class relies on under JSON, and that Orleans does not run.

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
 
-namespace MultiDc.OrleansProviders.GrainStorage.Serialization;
+namespace MultiDc.OrleansProviders.GrainStorage.Serialization.Binary;
 
 /// <summary>
 /// Stops Orleans' serializer before a long chain of objects overflows the stack, which would end the process. That serializer has no depth
@@ -17,7 +17,7 @@ internal sealed class DepthLimitedBuffer : IBufferWriter<byte>
     private readonly ArrayBufferWriter<byte> buffer = new();
     private readonly long start = StackPosition();
 
-    public ReadOnlySpan<byte> WrittenSpan => buffer.WrittenSpan;
+    public ReadOnlyMemory<byte> Written => buffer.WrittenMemory;
 
     public void Advance(int count) => buffer.Advance(count);
 

@@ -46,6 +46,9 @@ internal sealed class ItemMatcher(TypeShapes shapes)
         }
     }
 
+    /// <summary>Equal for values with the same content, within this process.</summary>
+    public long HashOf(object value) => HashOf(value, MaxDepth, onlyData: false);
+
     // With 32 bits, two items of a large collection would often collide.
     private static long Combine(long first, long second)
     {

@@ -10,11 +10,16 @@ internal static class ReadBack
     /// <param name="state">What was written.</param>
     /// <param name="read">Reads a copy. Its argument tells whether to run those methods.</param>
     /// <param name="isStoredPrivately">Tells whether a member was stored although such a method may not expect that.</param>
+    /// <param name="types">Receives the classes that the state contains.</param>
     public static List<Difference> Check(
-        TypeShapes shapes, object? state, Func<bool, object?> read, Func<StateMember, bool> isStoredPrivately)
+        TypeShapes shapes, object? state, Func<bool, object?> read, Func<StateMember, bool> isStoredPrivately, HashSet<Type> types)
     {
         var hasCallback = false;
-        var found = StateComparer.Compare(shapes, state, read(true), (shape, _, _, _) => hasCallback |= shape.HasCallback);
+        var found = StateComparer.Compare(shapes, state, read(true), (shape, _, _, _) =>
+        {
+            hasCallback |= shape.HasCallback;
+            types.Add(shape.Type);
+        });
         if (!hasCallback || found.Count == 0)
         {
             return found;

@@ -21,6 +21,9 @@ internal static class ExactFormat
     /// <summary>The output of a converter.</summary>
     public const string Json = "json";
 
+    /// <summary>Present if that is no converter's output, but an unknown member that was read from format 2.</summary>
+    public const string Ordinary = "ordinary";
+
     /// <summary>Present if texts in that output must not be parsed as dates.</summary>
     public const string Literal = "literal";
 

@@ -1,24 +1,31 @@
+using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using MultiDc.OrleansProviders.GrainStorage.Json;
 using MultiDc.OrleansProviders.GrainStorage.Serialization.Checks;
 using MultiDc.OrleansProviders.GrainStorage.Serialization.Shapes;
+using MultiDc.OrleansProviders.GrainStorage.Serialization.Versions;
 using Newtonsoft.Json.Serialization;
 using JsonProperty = Newtonsoft.Json.Serialization.JsonProperty;
 
 namespace MultiDc.OrleansProviders.GrainStorage.Serialization.Exact;
 
 /// <summary>
-/// Reads one exact copy. As in ordinary JSON, it skips members that a class has lost, and new members keep their initial values.
+/// Reads one exact copy. As in ordinary JSON, it reports the members that a class lacks, and new members keep their initial values.
 /// </summary>
-internal sealed class ExactReader(TypeShapes shapes, StateBinder binder, ExactCursor cursor, bool runsCallbacks)
+internal sealed class ExactReader(
+    TypeShapes shapes, StateBinder binder, CompatibleJson ordinary, StateRead read, ExactCursor cursor, bool runsCallbacks)
 {
     private readonly Dictionary<int, object> objects = [];
     private readonly HashSet<object> filled = new(ReferenceEqualityComparer.Instance);
     private readonly ConverterCalls converters = new(shapes.Settings, binder);
-    private Dictionary<int, JsonElement>? definitions;
+    private readonly StoredSource source = new(StoredForm.Exact, []);
+    private Dictionary<string, JsonElement>? definitions;
     private JsonElement root;
+
+    // An object can be defined under a member that is read later, or that its class lacks. Such a member outlives the document.
+    private Dictionary<string, JsonElement> Definitions => definitions ??= DefinitionsIn(root.Clone(), []);
 
     public object? Read(ReadOnlyMemory<byte> content, Type type)
     {
@@ -26,7 +33,16 @@ internal sealed class ExactReader(TypeShapes shapes, StateBinder binder, ExactCu
         root = document.RootElement;
         try
         {
-            return ReadValue(root, new(type), default);
+            var state = ReadValue(root, new(type), default);
+            if (definitions is not null)
+            {
+                foreach (var (id, value) in objects)
+                {
+                    source.Objects[id.ToString(CultureInfo.InvariantCulture)] = value;
+                }
+            }
+
+            return state;
         }
         finally
         {
@@ -42,6 +58,38 @@ internal sealed class ExactReader(TypeShapes shapes, StateBinder binder, ExactCu
 
     private static IEnumerable<System.Text.Json.JsonProperty> SectionOf(JsonElement node, string name) =>
         node.TryGetProperty(name, out var section) ? section.EnumerateObject() : Enumerable.Empty<System.Text.Json.JsonProperty>();
+
+    private static Dictionary<string, JsonElement> DefinitionsIn(JsonElement node, Dictionary<string, JsonElement> found)
+    {
+        if (node.ValueKind == JsonValueKind.Array)
+        {
+            node.EnumerateArray().ToList().ForEach(item => DefinitionsIn(item, found));
+        }
+        else if (node.ValueKind == JsonValueKind.Object)
+        {
+            if (UnknownExactWriter.IdOf(node, ExactFormat.Id) is { } id)
+            {
+                found[id] = node;
+            }
+
+            node.EnumerateObject().ToList().ForEach(member => DefinitionsIn(member.Value, found));
+        }
+
+        return found;
+    }
+
+    private static JsonProperty? PropertyNamed(string name, TypeShape shape)
+    {
+        var properties = (shape.Contract as JsonObjectContract)?.Properties;
+        return properties?.GetClosestMatchProperty(name)
+            ?? Array.Find(shape.Members, one => one.Property is not null && MemberNames.AreAlike(one.Name, name))?.Property;
+    }
+
+    // A field that is stored under its own name does not also take the value of one that is spelled differently.
+    private static StateMember? FieldNamed(string name, JsonElement node, string section, TypeShape shape) =>
+        Array.Find(shape.Members, one => one.Storage?.PropertyName == name)
+        ?? Array.Find(shape.Members, one => one is { Storage.PropertyName: { } own, Property: null } && MemberNames.AreAlike(own, name)
+            && !Has(node.GetProperty(section), own));
 
     private object? ReadValue(JsonElement node, Slot slot, Place place)
     {
@@ -63,12 +111,13 @@ internal sealed class ExactReader(TypeShapes shapes, StateBinder binder, ExactCu
                 return known;
             }
 
-            node = Has(node, ExactFormat.Reference) ? DefinitionOf(id.GetInt32()) : node;
+            node = Has(node, ExactFormat.Reference) ? Definitions[id.GetRawText()] : node;
         }
 
         if (!node.TryGetProperty(ExactFormat.Type, out var name))
         {
-            return ReadConverted(node, slot, TakeToFill(place));
+            var isOrdinary = Has(node, ExactFormat.Ordinary) && (slot.Converter ?? slot.ItemConverter) is null;
+            return isOrdinary ? ReadOrdinary(node, slot, place) : ReadConverted(node, slot, TakeToFill(place));
         }
 
         return Register(node, ReadDefinition(node, shapes.Of(binder.TypeOf(name.GetString()!, slot.PlainType)), slot, place));
@@ -76,7 +125,7 @@ internal sealed class ExactReader(TypeShapes shapes, StateBinder binder, ExactCu
 
     // The member may have had another type when the state was written.
     private object? ReadScalar(string text, Slot slot) => Scalars.Includes(slot.PlainType)
-        ? Scalars.Parse(slot.PlainType, text)
+        ? Parse(slot.PlainType, text)
         : ConvertText(text, slot);
 
     private object? ConvertText(string text, Slot slot) => slot.Type == typeof(object)
@@ -86,33 +135,30 @@ internal sealed class ExactReader(TypeShapes shapes, StateBinder binder, ExactCu
     private object? ReadConverted(JsonElement node, Slot slot, object? initial) =>
         converters.Read(TextOf(node.GetProperty(ExactFormat.Json)), slot.Type, slot.Converter, initial, Has(node, ExactFormat.Literal));
 
-    // An object can be defined under a member that is read later, or that its class has lost.
-    private JsonElement DefinitionOf(int id)
+    private object Parse(Type type, string text)
     {
-        if (definitions is null)
+        var value = Scalars.Parse(type, text);
+        return type.IsEnum && read.Enums is { } enums ? enums.Translate(value) : value;
+    }
+
+    private object? ReadOrdinary(JsonElement node, Slot slot, Place place)
+    {
+        var text = TextOf(node.GetProperty(ExactFormat.Json));
+        var initial = TakeToFill(place);
+        if (initial is null || shapes.Of(initial.GetType()) is not { Collection: not null } shape)
         {
-            definitions = [];
-            Collect(root);
+            return ordinary.ReadPart(text, slot.Type, initial, read);
         }
 
-        return definitions[id];
-
-        void Collect(JsonElement node)
+        // The initial collection has the comparer.
+        var stored = ordinary.ReadPart(text, slot.Type, null, read);
+        if (stored?.GetType() != shape.Type || !CollectionBuilder.For(shape).CanFill)
         {
-            if (node.ValueKind == JsonValueKind.Array)
-            {
-                node.EnumerateArray().ToList().ForEach(Collect);
-            }
-            else if (node.ValueKind == JsonValueKind.Object)
-            {
-                if (node.TryGetProperty(ExactFormat.Id, out var own) && own.ValueKind == JsonValueKind.Number)
-                {
-                    definitions[own.GetInt32()] = node;
-                }
-
-                node.EnumerateObject().ToList().ForEach(member => Collect(member.Value));
-            }
+            return stored;
         }
+
+        CollectionBuilder.For(shape).Fill(initial, shape.Collection.ItemsOf(stored));
+        return initial;
     }
 
     private object Register(JsonElement node, object value)
@@ -136,7 +182,7 @@ internal sealed class ExactReader(TypeShapes shapes, StateBinder binder, ExactCu
 
         if (shape.Kind == ShapeKind.Scalar)
         {
-            return Scalars.Parse(shape.Type, TextOf(node.GetProperty(ExactFormat.Value)));
+            return Parse(shape.Type, TextOf(node.GetProperty(ExactFormat.Value)));
         }
 
         if (shape.Surrogate is { } surrogate)
@@ -155,7 +201,7 @@ internal sealed class ExactReader(TypeShapes shapes, StateBinder binder, ExactCu
 
         foreach (var stored in SectionOf(node, ExactFormat.Properties).Where(one => !arguments.Contains(one.Name)))
         {
-            ReadProperty(stored.Name, stored.Value, target, shape);
+            ReadProperty(node, ExactFormat.Properties, stored, target, shape);
         }
 
         ReadFields(node, ExactFormat.Fields, target, shape);
@@ -210,7 +256,7 @@ internal sealed class ExactReader(TypeShapes shapes, StateBinder binder, ExactCu
         var path = cursor.Path;
         foreach (var stored in SectionOf(node, ExactFormat.Properties))
         {
-            var property = contract.Properties.GetClosestMatchProperty(stored.Name);
+            var property = PropertyNamed(stored.Name, shape);
             var parameter = property is null
                 ? contract.CreatorParameters.GetClosestMatchProperty(stored.Name)
                 : Contracts.ParameterFor(contract, property);
@@ -237,15 +283,29 @@ internal sealed class ExactReader(TypeShapes shapes, StateBinder binder, ExactCu
         }
     }
 
-    private void ReadProperty(string name, JsonElement node, object target, TypeShape shape)
+    private void ReadProperty(JsonElement node, string section, System.Text.Json.JsonProperty stored, object target, TypeShape shape)
     {
-        if ((shape.Contract as JsonObjectContract)?.Properties.GetClosestMatchProperty(name) is not { Ignored: false } property)
+        var property = PropertyNamed(stored.Name, shape);
+        if (property is { Ignored: true })
         {
             return;
         }
 
-        var storage = Array.Find(shape.Members, one => one.Property == property)?.Storage;
-        ReadMember(node, target, shape, property.Writable ? property : storage ?? property, Slot.Of(property, shape));
+        var member = Array.Find(shape.Members, one => property is not null && one.Property == property);
+        var isRestored = member is null ? property?.Writable == true : member.Role != MemberRole.Filled || member.IsPresent!(target);
+        if (!isRestored && FieldNamed(stored.Name, node, section, shape) is { } field
+            && property?.PropertyType!.IsAssignableFrom(field.Type) != false)
+        {
+            ReadMember(stored.Value, target, shape, field.Storage!, Slot.Of(field, shape));
+        }
+        else if (property is not null)
+        {
+            ReadMember(stored.Value, target, shape, property.Writable ? property : member?.Storage ?? property, Slot.Of(property, shape));
+        }
+        else if (read.PrecedesWrite && !shape.IsPlatform && !shape.Declares(stored.Name))
+        {
+            read.Unknown.Add((target, new JsonMember(source, stored.Name, section, stored.Value.Clone(), Definitions)));
+        }
     }
 
     private void ReadInitialFields(JsonElement node, object target, TypeShape shape)
@@ -253,16 +313,19 @@ internal sealed class ExactReader(TypeShapes shapes, StateBinder binder, ExactCu
         var path = cursor.Path;
         foreach (var stored in SectionOf(node, ExactFormat.InitialFields))
         {
-            if (Array.Find(shape.InitializedMembers, one => stored.NameEquals(one.Storage!.PropertyName)) is { } member)
+            if (FieldNamed(stored.Name, node, ExactFormat.InitialFields, shape) is not { } member)
             {
-                cursor.Path = path.To(member);
-                if (InitialFields.Restore(shapes, member, target, ReadValue(stored.Value, Slot.Of(member, shape), default)))
-                {
-                    cursor.Restored.Add(member);
-                }
-
-                cursor.Path = path;
+                ReadProperty(node, ExactFormat.InitialFields, stored, target, shape);
+                continue;
             }
+
+            cursor.Path = path.To(member);
+            if (InitialFields.Restore(shapes, member, target, ReadValue(stored.Value, Slot.Of(member, shape), default)))
+            {
+                cursor.Restored.Add(member);
+            }
+
+            cursor.Path = path;
         }
     }
 
@@ -270,18 +333,18 @@ internal sealed class ExactReader(TypeShapes shapes, StateBinder binder, ExactCu
     {
         foreach (var stored in SectionOf(node, section))
         {
-            if (Array.Find(shape.Members, one => one.Storage is not null && stored.NameEquals(one.Storage.PropertyName)) is { } member)
+            if (FieldNamed(stored.Name, node, section, shape) is { } member)
             {
                 ReadMember(stored.Value, target, shape, member.Storage!, Slot.Of(member, shape));
             }
             else if (shape.IsPlatform || (Has(node, ExactFormat.ByFields) && LacksField(node, shape)))
             {
-                // A library may have renamed the field. Skipping it would silently reset the value.
+                // A library may have renamed the field. Going on would silently reset the value.
                 throw new InvalidOperationException($"{TypeNames.Short(shape.Type)} no longer has the stored field '{stored.Name}'.");
             }
             else
             {
-                ReadProperty(stored.Name, stored.Value, target, shape);
+                ReadProperty(node, section, stored, target, shape);
             }
         }
     }
@@ -289,7 +352,7 @@ internal sealed class ExactReader(TypeShapes shapes, StateBinder binder, ExactCu
     private static bool LacksField(JsonElement node, TypeShape shape) => Array.Exists(
         shape.Members,
         member => member is { Property: null, Role: MemberRole.Exposed, Storage: { } storage }
-            && !SectionOf(node, ExactFormat.Fields).Any(one => one.NameEquals(storage.PropertyName)));
+            && !SectionOf(node, ExactFormat.Fields).Any(one => MemberNames.AreAlike(one.Name, storage.PropertyName!)));
 
     private void ReadMember(JsonElement node, object target, TypeShape shape, JsonProperty member, Slot slot)
     {

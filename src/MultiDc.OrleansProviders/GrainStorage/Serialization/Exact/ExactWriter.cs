@@ -5,11 +5,12 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using MultiDc.OrleansProviders.GrainStorage.Json;
 using MultiDc.OrleansProviders.GrainStorage.Serialization.Shapes;
+using MultiDc.OrleansProviders.GrainStorage.Serialization.Versions;
 
 namespace MultiDc.OrleansProviders.GrainStorage.Serialization.Exact;
 
 /// <summary>Writes one exact copy, as <see cref="ExactFormat"/> describes it.</summary>
-internal sealed class ExactWriter(TypeShapes shapes, StateBinder binder, ExactPlan plan, ExactCursor cursor)
+internal sealed class ExactWriter(TypeShapes shapes, StateBinder binder, ExactPlan plan, ExactCursor cursor, StateWrite write)
 {
     private static readonly JsonWriterOptions Options =
         new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, MaxDepth = ExactFormat.MaxDepth };
@@ -21,12 +22,15 @@ internal sealed class ExactWriter(TypeShapes shapes, StateBinder binder, ExactPl
     private int lastId;
     private Utf8JsonWriter json = null!;
 
+    private UnknownExactWriter UnknownWriter => field ??= new(json, known => WriteValue(known, new(known.GetType()), widens: false));
+
     public byte[] Write(object? state, Type type, bool widensNumbers)
     {
         var buffer = new ArrayBufferWriter<byte>();
         using (var writer = new Utf8JsonWriter(buffer, Options))
         {
             json = writer;
+            write.BeginAttempt();
             WriteValue(state, new(type), widensNumbers);
         }
 
@@ -86,6 +90,7 @@ internal sealed class ExactWriter(TypeShapes shapes, StateBinder binder, ExactPl
             return;
         }
 
+        write.Types.Add(value.GetType());
         json.WriteStartObject();
         WriteType(value.GetType(), slot);
         json.WritePropertyName(ExactFormat.Value);
@@ -181,9 +186,9 @@ internal sealed class ExactWriter(TypeShapes shapes, StateBinder binder, ExactPl
             json.WriteString(ExactFormat.Constant, constant);
         }
 
-        if (!byFields && shape.InitializedMembers.Length > 0)
+        if (shape.InitializedMembers.Length > 0 || write.HasUnknown)
         {
-            WriteInitialFields(value, shape);
+            WriteInitialFields(value, shape, byFields);
         }
 
         WriteMembers(ExactFormat.Properties, value, shape, widens, member => IsWrittenAsProperty(member, value, shape, byFields));
@@ -191,12 +196,12 @@ internal sealed class ExactWriter(TypeShapes shapes, StateBinder binder, ExactPl
         Contracts.Run(shape.Contract.OnSerializedCallbacks, value, shapes.Settings);
     }
 
-    private void WriteInitialFields(object value, TypeShape shape)
+    private void WriteInitialFields(object value, TypeShape shape, bool byFields)
     {
         var before = defined.Count;
         WriteMembers(
             ExactFormat.InitialFields, value, shape, widens: false,
-            member => shape.InitializedMembers.Contains(member) && !plan.SetsDirectly(member)
+            member => !byFields && shape.InitializedMembers.Contains(member) && !plan.SetsDirectly(member)
                 && initialFields.MustStore(shape, member, value));
 
         // A read may discard these objects, so nothing else must refer to them.
@@ -263,21 +268,34 @@ internal sealed class ExactWriter(TypeShapes shapes, StateBinder binder, ExactPl
                 continue;
             }
 
-            if (!isOpen)
-            {
-                json.WriteStartObject(section);
-                isOpen = true;
-            }
-
+            Open();
             cursor.Path = path.To(member);
             json.WritePropertyName((section == ExactFormat.Properties ? member.Property : member.Storage)!.PropertyName!);
             WriteValue(value, Slot.Of(member, shape), widens);
             cursor.Path = path;
         }
 
+        foreach (var member in write.TakeUnknown(owner))
+        {
+            if (member is JsonMember stored && stored.Section == section)
+            {
+                Open();
+                UnknownWriter.Write(stored);
+            }
+        }
+
         if (isOpen)
         {
             json.WriteEndObject();
+        }
+
+        void Open()
+        {
+            if (!isOpen)
+            {
+                json.WriteStartObject(section);
+                isOpen = true;
+            }
         }
     }
 

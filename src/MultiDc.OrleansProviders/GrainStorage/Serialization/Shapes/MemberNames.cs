@@ -13,7 +13,9 @@ internal static class MemberNames
     public static string KeyOf(string name) =>
         InSource(name[(name.LastIndexOf('.') + 1)..].TrimStart(InitialMark)).Replace("_", "", StringComparison.Ordinal).ToUpperInvariant();
 
+    public static bool AreAlike(string one, string other) => KeyOf(one) == KeyOf(other);
+
     /// <summary>True if the field is named after the property, as <c>total</c>, <c>_total</c> and <c>m_total</c> are.</summary>
     public static bool IsBehind(string field, string property) =>
-        KeyOf(field.StartsWith("m_", StringComparison.Ordinal) ? field[2..] : field) == KeyOf(property);
+        AreAlike(field.StartsWith("m_", StringComparison.Ordinal) ? field[2..] : field, property);
 }

@@ -116,6 +116,15 @@ internal sealed class TypeShape
     /// <summary>The constants of an immutable class, such as <c>Status.Open</c>, which applications compare by reference.</summary>
     public Dictionary<object, string> Constants => field ??= FindConstants();
 
+    private HashSet<string> DeclaredNames => field ??=
+    [
+        .. ObjectFields.MembersOf(Type).Where(static one => one is FieldInfo or PropertyInfo).Select(static one => one.Name)
+            .Concat((Contract as JsonObjectContract)?.Properties.Select(static one => one.PropertyName!) ?? []).Select(MemberNames.KeyOf),
+    ];
+
+    /// <summary>True if the class has a member of this stored name, even one that is ignored or computed.</summary>
+    public bool Declares(string name) => DeclaredNames.Contains(MemberNames.KeyOf(name));
+
     public static bool DefinesEquality(Type type) =>
         type.GetMethod(nameof(Equals), [typeof(object)])?.DeclaringType is { } owner
             && owner != typeof(object) && owner != typeof(ValueType);

@@ -1,0 +1,35 @@
+using System.Globalization;
+using Newtonsoft.Json.Serialization;
+
+namespace MultiDc.OrleansProviders.GrainStorage.Json;
+
+/// <summary>The <c>$id</c> of each object in one read or write. Newtonsoft.Json's own table is not accessible.</summary>
+internal sealed class ObjectIds : IReferenceResolver
+{
+    public Dictionary<string, object> Read => field ??= [];
+
+    public Dictionary<object, string> Written => field ??= new(ReferenceEqualityComparer.Instance);
+
+    /// <summary>True if a member refers to an object that is defined under a member that was not read.</summary>
+    public bool HasMissedObject { get; private set; }
+
+    public void AddReference(object context, string reference, object value) => Read[reference] = value;
+
+    public object ResolveReference(object context, string reference)
+    {
+        HasMissedObject |= !Read.TryGetValue(reference, out var value);
+        return value!;
+    }
+
+    public bool IsReferenced(object context, object value) => Written.ContainsKey(value);
+
+    public string GetReference(object context, object value)
+    {
+        if (!Written.TryGetValue(value, out var id))
+        {
+            id = Written[value] = (Written.Count + 1).ToString(CultureInfo.InvariantCulture);
+        }
+
+        return id;
+    }
+}

@@ -1,0 +1,161 @@
+using System.Buffers;
+using System.Runtime.InteropServices;
+using System.Text.Json;
+using MultiDc.OrleansProviders.GrainStorage.Serialization.Exact;
+using MultiDc.OrleansProviders.GrainStorage.Serialization.Shapes;
+using MultiDc.OrleansProviders.GrainStorage.Serialization.Versions;
+using Newtonsoft.Json;
+using JsonProperty = System.Text.Json.JsonProperty;
+
+namespace MultiDc.OrleansProviders.GrainStorage.Json;
+
+/// <summary>Finds the members that a read has skipped in the stored text, because only the text has their exact values.</summary>
+internal sealed class StoredJson
+{
+    public const string Id = "$id";
+    public const string Reference = "$ref";
+
+    private static readonly JsonDocumentOptions Lenient =
+        new() { MaxDepth = ExactFormat.MaxDepth, AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip };
+
+    private readonly JsonElement root;
+    private readonly Dictionary<string, JsonElement> definitions = [];
+
+    // Both parsers meet the members in the same order. Newtonsoft.Json tells the position of each value's first token.
+    private readonly List<(JsonProperty Member, JsonElement Owner)> members = [];
+    private readonly Dictionary<(int Line, int Position), int> indexes = [];
+
+    public StoredJson(ReadOnlyMemory<byte> content)
+    {
+        root = JsonElement.Parse(content.Span, Lenient);
+        Collect(root);
+        using var reader = CompatibleJson.ReaderOf(content);
+        reader.MaxDepth = null;
+        while (reader.Read())
+        {
+            if (reader.TokenType == JsonToken.PropertyName && reader.Read())
+            {
+                indexes.Add((reader.LineNumber, reader.LinePosition), indexes.Count);
+            }
+        }
+    }
+
+    /// <summary>The value of the first member, if it has this name.</summary>
+    public static string? IdOf(JsonElement value, string name) =>
+        value.EnumerateObject().Take(1).Where(one => one.NameEquals(name) && one.Value.ValueKind == JsonValueKind.String)
+            .Select(static one => one.Value.GetString()).FirstOrDefault();
+
+    /// <summary>The JSON with the names of this version, or null if no skipped member has only another spelling.</summary>
+    public byte[]? Respell(List<SkippedMember> skipped)
+    {
+        Dictionary<int, string> names = [];
+        foreach (var one in skipped)
+        {
+            if (FindNamesake(one) is { } name && IndexOf(one) is { } index && !members[index].Owner.TryGetProperty(name, out _))
+            {
+                names[index] = name;
+            }
+        }
+
+        if (names.Count == 0)
+        {
+            return null;
+        }
+
+        var buffer = new ArrayBufferWriter<byte>();
+        using (var writer = new Utf8JsonWriter(buffer, new() { MaxDepth = ExactFormat.MaxDepth }))
+        {
+            var next = 0;
+            Copy(root, writer, member => names.GetValueOrDefault(next++, member.Name));
+        }
+
+        return buffer.WrittenSpan.ToArray();
+    }
+
+    /// <summary>Null if the member was not read from this text, but from one that a converter has made.</summary>
+    public JsonMember? Find(SkippedMember skipped, StoredSource source)
+    {
+        if (IndexOf(skipped) is not { } index)
+        {
+            return null;
+        }
+
+        var section = skipped.Name.Contains('.', StringComparison.Ordinal) ? ExactFormat.Fields : ExactFormat.Properties;
+        if (skipped.Name.StartsWith(MemberNames.InitialMark))
+        {
+            section = ExactFormat.InitialFields;
+        }
+
+        return new(source, skipped.Name, section, members[index].Member.Value, definitions);
+    }
+
+    /// <summary>The name in this version of a member whose stored name differs only in case and underscores.</summary>
+    public static string? FindNamesake(SkippedMember skipped)
+    {
+        var key = MemberNames.KeyOf(skipped.Name);
+        return skipped.Contract.Properties
+            .Where(one => !one.Ignored && (one.Writable || Contracts.ParameterFor(skipped.Contract, one) is not null))
+            .Where(one => MemberNames.KeyOf(one.PropertyName!) == key || MemberNames.KeyOf(one.UnderlyingName!) == key)
+            .OrderBy(one => one.PropertyName!.StartsWith(MemberNames.InitialMark) != skipped.Name.StartsWith(MemberNames.InitialMark))
+            .FirstOrDefault()?.PropertyName;
+    }
+
+    private static void Copy(JsonElement value, Utf8JsonWriter writer, Func<JsonProperty, string> nameOf)
+    {
+        if (value.ValueKind == JsonValueKind.Object)
+        {
+            writer.WriteStartObject();
+            foreach (var member in value.EnumerateObject())
+            {
+                writer.WritePropertyName(nameOf(member));
+                Copy(member.Value, writer, nameOf);
+            }
+
+            writer.WriteEndObject();
+        }
+        else if (value.ValueKind == JsonValueKind.Array)
+        {
+            writer.WriteStartArray();
+            foreach (var item in value.EnumerateArray())
+            {
+                Copy(item, writer, nameOf);
+            }
+
+            writer.WriteEndArray();
+        }
+        else
+        {
+            writer.WriteRawValue(JsonMarshal.GetRawUtf8Value(value), skipInputValidation: true);
+        }
+    }
+
+    private int? IndexOf(SkippedMember skipped) =>
+        skipped.Token is IJsonLineInfo place && indexes.TryGetValue((place.LineNumber, place.LinePosition), out var index)
+        && members[index].Member.NameEquals(skipped.Name)
+            ? index
+            : null;
+
+    private void Collect(JsonElement value)
+    {
+        if (value.ValueKind == JsonValueKind.Array)
+        {
+            foreach (var item in value.EnumerateArray())
+            {
+                Collect(item);
+            }
+        }
+        else if (value.ValueKind == JsonValueKind.Object)
+        {
+            if (IdOf(value, Id) is { } id)
+            {
+                definitions[id] = value;
+            }
+
+            foreach (var member in value.EnumerateObject())
+            {
+                members.Add((member, value));
+                Collect(member.Value);
+            }
+        }
+    }
+}

@@ -1,0 +1,103 @@
+using Orleans.Storage;
+
+namespace MultiDc.OrleansProviders.Tests.Deployments;
+
+/// <summary>A stored value stays the same when an initializer, the spelling of a name or an enum changes.</summary>
+[Trait("Tier", "quick")]
+public sealed class ChangedClassTests : TwoVersionTests
+{
+    [Theory]
+    [InlineData(StoredAs.Json)]
+    [InlineData(StoredAs.Binary)]
+    public async Task A_private_field_keeps_the_initial_value_with_which_it_was_stored(StoredAs form)
+    {
+        Form = form;
+        await CreateAsync(Old, new V1.Rate());
+        await RequireFormAsync(StoredAs.Json);
+        Assert.Equal("19 1", (await ReadAsync<V2.Rate>(New)).State!.Describe());
+        await ChangeAsync<V2.Rate>(New, static _ => { });
+        Assert.Equal("19 1", (await ReadAsync<V2.Rate>(New)).State!.Describe());
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(100)]
+    public async Task A_name_matches_without_its_underscores(int balance)
+    {
+        var invoice = new V1.Invoice();
+        invoice.Pay(balance);
+        await CreateAsync(Old, invoice);
+        Assert.Equal($"19 19 5 {balance}", (await ReadAsync<V2.Invoice>(New)).State!.Describe());
+    }
+
+    [Theory]
+    [InlineData(StoredAs.Json)]
+    [InlineData(StoredAs.Exact)]
+    public async Task A_property_can_become_a_private_field_with_a_getter(StoredAs form)
+    {
+        await CreateAsync(Old, new V1.Wallet { Balance = 100, Cards = ["gold"], Note = form == StoredAs.Exact ? "\uD83D" : null });
+        await RequireFormAsync(form);
+        await ChangeAsync<V2.Wallet>(New, static wallet => wallet.Pay(30));
+        var read = (await ReadAsync<V1.Wallet>(Old)).State!;
+        Assert.Equal((70, "gold"), (read.Balance, Assert.Single(read.Cards)));
+    }
+
+    [Theory]
+    [InlineData(StoredAs.Json)]
+    [InlineData(StoredAs.Binary)]
+    public async Task An_enum_keeps_its_names_when_its_numbers_change(StoredAs form)
+    {
+        Form = form;
+        await CreateAsync(New, new V2.Order(V2.Status.Paid, V2.Rights.Share | V2.Rights.Write, [V2.Status.Draft, V2.Status.Open]));
+        await ChangeAsync<V1.Order>(Old, static order =>
+        {
+            Assert.Equal((V1.Status.Paid, V1.Rights.Write), (order.Status, order.Rights & (V1.Rights.Read | V1.Rights.Write)));
+            Assert.False(Enum.IsDefined(order.History[0]));
+            order.History.Add(V1.Status.Sent);
+        });
+        await RequireFormAsync(form);
+
+        var read = (await ReadAsync<V2.Order>(New)).State!;
+        Assert.Equal((V2.Status.Paid, V2.Rights.Share | V2.Rights.Write), (read.Status, read.Rights));
+        Assert.Equal([V2.Status.Draft, V2.Status.Open, V2.Status.Sent], read.History);
+    }
+
+    [Fact]
+    public async Task A_list_of_enums_keeps_its_names_and_is_still_read_by_Orleans()
+    {
+        await CreateAsync(Old, new List<V1.Status> { V1.Status.Sent });
+        Assert.Equal([V2.Status.Sent], (await ReadAsync<List<V2.Status>>(New)).State);
+        var orleans = Old.GetRequiredService<IGrainStorageSerializer>();
+        Assert.Equal([V1.Status.Sent], orleans.Deserialize<List<V1.Status>>(new(await StoredBytesAsync())));
+    }
+
+    [Fact]
+    [Trait("Check", "true")]
+    public async Task Initial_fields_enums_and_kept_members_match_their_golden_file()
+    {
+        List<string> stored = [];
+        await AddAsync(new V1.Rate());
+        await AddAsync(new V1.Order(V1.Status.Paid, V1.Rights.Read, []));
+        await AddAsync(V1.Status.Paid);
+        await AddAsync((new V1.Invoice(), V1.Status.Paid));
+        await Keyspace.PutAsync(Key, """1: {"Name":"Ada","Rate":0.10}""");
+        await ChangeAsync<V1.Account>(Old, static one => one.Name = "\uD83D");
+        stored.Add(await StoredAsync());
+
+        var file = Repository.PathOf("tests/MultiDc.OrleansProviders.Tests/Formats/state-versions-1.txt");
+        var text = string.Join("\n\n", stored) + "\n";
+        if (Environment.GetEnvironmentVariable("MULTIDC_REWRITE") == "1")
+        {
+            await File.WriteAllTextAsync(file, text);
+        }
+
+        Assert.Equal((await File.ReadAllTextAsync(file)).ReplaceLineEndings("\n"), text);
+
+        async Task AddAsync<T>(T state)
+        {
+            await CreateAsync(Old, state);
+            stored.Add(await StoredAsync());
+            await Keyspace.DeleteAsync(Key);
+        }
+    }
+}
