@@ -21,6 +21,9 @@ internal static class ExactFormat
     /// <summary>The output of a converter.</summary>
     public const string Json = "json";
 
+    /// <summary>Present if that is no converter's output, but an unknown member that was read from format 2.</summary>
+    public const string Ordinary = "ordinary";
+
     /// <summary>Present if texts in that output must not be parsed as dates.</summary>
     public const string Literal = "literal";
 
@@ -31,6 +34,9 @@ internal static class ExactFormat
 
     /// <summary>Stands for the comparer that the member's initializer sets.</summary>
     public const string InitialComparer = "initial";
+
+    /// <summary>Fields that had their initial value. They replace that of the reading class, before any setter runs.</summary>
+    public const string InitialFields = "initialFields";
 
     /// <summary>Members that are restored through the constructor and the setters.</summary>
     public const string Properties = "properties";
@@ -68,6 +74,7 @@ internal static class ExactFormat
 
         wrapped.Write(exact);
         wrapped.Write(End);
+        StateTooLargeException.ThrowIfExceeded(wrapped.Length);
         return wrapped.ToArray();
     }
 
