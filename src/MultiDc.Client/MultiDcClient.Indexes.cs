@@ -46,6 +46,7 @@ internal sealed partial class MultiDcClient
             MaxEntries = page.Limit,
             Backwards = page.Backwards,
             MayBeStale = page.MayBeStale,
+            KeysOnly = page.KeysOnly,
             HasPriority = hasPriority,
             AllowsFollower = true,
             ReportsTrackers = true,

@@ -20,6 +20,9 @@ public sealed record ShardPageRequest(KeyspaceDescriptor Keyspace, int Shard, Ke
 
     /// <summary>True if the nearest replica may answer from a state of any age. Otherwise the read is linearizable.</summary>
     public bool MayBeStale { get; init; }
+
+    /// <summary>True to leave the values empty.</summary>
+    internal bool KeysOnly { get; init; }
 }
 
 /// <summary>A page from one shard, or why there is none.</summary>
