@@ -23,7 +23,8 @@ public sealed class IndexTests(ITestOutputHelper output)
             "ActivationMigrated", "ApplicationKilled", "ConfirmedByFollower", "ContinuedWithCursor", "DeletesUndone", "ExpiringEntryPut",
             "ExpiringStatePut", "IndexDropped", "LargeStatePut", "ObsoleteEntryDeleted", "QueryEnded", "ReadByFollower", "RestoreInPlace",
             "RewrittenGrainFound", "ScannedByFollower", "TrackerReset", "TrackerResetDuringBuild", "TransactionRefused",
-            "UnreadableStateReported", "UpkeepUnknown", "WriteUnknown", "WrittenWithIndex", "WrittenWithoutIndex",
+            "UnreadableStateReported", "UpkeepUnknown", "WriteUnknown", "WrittenByFirst", "WrittenByOtherInitialValue",
+            "WrittenByOtherSelector", "WrittenWithoutIndex",
         ];
         var counts = await world.SweepAsync(TestSeed.First, 2_000);
         Assert.All(events, name => Assert.Matches($@"(?m)^ +[1-9]\d* {name}\r?$", counts));

@@ -108,7 +108,7 @@ internal sealed class GrainData(IMultiDcClient client, HostApplicationBuilder bu
         return $"{name}-1 {name}-3";
     }
 
-    // It does not wait for the index, which is stored as complete.
+    // It does not call WaitForIndexAsync. If this release needs its own copy of the index, the query waits for that build.
     private async Task<string> ReadIndexedAsync(string name)
     {
         var queries = (await StartAsync()).ServiceProvider.GetRequiredService<IGrainQueries>();

@@ -43,7 +43,8 @@ public sealed class IndexRolloutTests : IAsyncLifetime
         var backup = system.File("backup");
         await RunAsync("backup", "create", backup, "-k", "default");
         await client.Keyspace("default").DeleteAsync("shop/state/{order/1}/order");
-        await client.DeleteRangeAsync("default", KeyInterval.OfPrefix("shop/index/by-total.1/e/00"));
+        var byTotal = (await client.Keyspace("default").ScanAsync("shop/index/by-total.1.").FirstAsync()).KeyText().Split('/')[2];
+        await client.DeleteRangeAsync("default", KeyInterval.OfPrefix($"shop/index/{byTotal}/e/00"));
         Assert.Equal("", await ExecuteAsync(second, "find ada"));
         await RunAsync("backup", "restore", backup, "--keyspace", "default", "--missing-only", "--prefix", "shop/");
         Assert.Equal("1", await ExecuteAsync(second, "find ada"));

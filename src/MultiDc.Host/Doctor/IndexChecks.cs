@@ -21,7 +21,7 @@ internal static class IndexChecks
         var effect = status.State == IndexState.Ready ? "its queries will fail if too many marks accumulate" : "its queries fail";
         return index.Observed.Health switch
         {
-            IndexHealth.Undeclared => OfUndeclared(facts, index),
+            IndexHealth.Undeclared when !IsReplaced(facts, index) => OfUndeclared(facts, index),
             IndexHealth.UnreadableState => Warning(
                 $"{Name(index)} has a state that cannot be indexed, so its queries fail. {problem}",
                 $"Deploy a version that can read and index this state, or rewrite or clear the state: {Page}"),
@@ -35,6 +35,11 @@ internal static class IndexChecks
             _ => null,
         };
     }
+
+    // The silo of the copy that replaces it drops it.
+    private static bool IsReplaced(SystemFacts facts, IndexFacts index) => facts.Indexes.Any(other =>
+        other.Application == index.Application && other.Keyspace == index.Keyspace && other.Observed.Status.Worker is not null
+        && IndexIds.DeclaredOf(other.Observed.Status.Id) == IndexIds.DeclaredOf(index.Observed.Status.Id));
 
     private static Finding OfUndeclared(SystemFacts facts, IndexFacts index)
     {
@@ -69,8 +74,8 @@ internal static class IndexChecks
 
         return Warning(
             $"{Name(index)} lacked the entries of {Counted.Of(audit.Missing, "state")} at its daily audit, so queries may have missed "
-            + "grains. The audit has added them",
-            "If the selector has changed, increase the version of the index. It must depend only on the state: docs/develop/queries.md");
+            + "grains. The audit has caused a rebuild",
+            "Make sure that the indexed value depends only on the stored state: docs/develop/queries.md");
     }
 
     private static string Name(IndexFacts index) =>

@@ -1,5 +1,4 @@
 using MultiDc.Client;
-using MultiDc.Host.Applications;
 using MultiDc.OrleansProviders.Queries.Operations;
 
 namespace MultiDc.Host.Doctor;

@@ -2,7 +2,7 @@ using System.CommandLine;
 using MultiDc.Client;
 using MultiDc.CommandLine;
 using MultiDc.CommandLine.Output;
-using MultiDc.Host.Applications;
+using MultiDc.OrleansProviders.Queries.Core;
 using MultiDc.OrleansProviders.Queries.Operations;
 using static MultiDc.Host.GlobalGrains.ApplicationCommand;
 
@@ -13,7 +13,7 @@ internal sealed class IndexesCommand(Surroundings surroundings)
 {
     private readonly Option<string?> drop = new("--drop")
     {
-        Description = "Delete this index, such as by-customer.1. The command first watches it for "
+        Description = "Delete this index, such as by-customer.1, with all its copies. The command first watches it for "
             + $"{IndexRemoval.RequiredAbsence.TotalSeconds} seconds, and refuses if a silo declares it. Grain state is not changed. "
             + "If the command is interrupted, run it again.",
         HelpName = "NAME.VERSION",
@@ -73,7 +73,7 @@ internal sealed class IndexesCommand(Surroundings surroundings)
             return ListAsync;
         }
 
-        if (!ShardIndexes.IsId(id))
+        if (!IndexIds.IsId(id))
         {
             throw new CommandException(
                 ExitCode.WrongUsage, $"--drop needs the name and the version of an index, such as by-customer.1, not {Shown.Quoted(id)}");
@@ -120,22 +120,31 @@ internal sealed class IndexesCommand(Surroundings surroundings)
     private async Task<ExitCode> DropAsync(ConnectedApplication application, string id, CancellationToken stop)
     {
         var inspector = InspectorOf(application, ClientKeyspace.EnoughMarks);
-        var removal = new IndexRemoval(application.Keyspace, inspector, new(new(application.Name), id));
         if (surroundings.ErrorIsTerminal)
         {
             surroundings.Error.WriteLine($"checking for {IndexRemoval.RequiredAbsence.TotalSeconds} s that no silo declares the index");
         }
 
-        var index = await removal.ObserveAsync(stop) ?? throw new CommandException(
-            ExitCode.KeyNotFound, $"this application has no index '{id}' in keyspace {application.Keyspace.Name}");
-        if (index.Worker is { } worker)
+        var copies = await IndexRemoval.ObserveAsync(inspector, one => one == id || IndexIds.DeclaredOf(one) == id, stop);
+        if (copies.Count == 0)
+        {
+            throw new CommandException(
+                ExitCode.KeyNotFound, $"this application has no index '{id}' in keyspace {application.Keyspace.Name}");
+        }
+
+        if (copies.Find(static copy => copy.Worker is not null)?.Worker is { } worker)
         {
             throw new CommandException(
                 ExitCode.Rejected,
                 $"silo {Shown.Quoted(worker.Silo)} declares the index '{id}'. Deploy a version without it to all clusters first");
         }
 
-        var deleted = await RemoveAsync(removal, stop);
+        var deleted = 0L;
+        foreach (var copy in copies)
+        {
+            deleted += await RemoveAsync(new(application.Keyspace, inspector, new(new(application.Name), copy.Id)), stop);
+        }
+
         if (application.IsJson)
         {
             JsonLine.Write(surroundings.Out, new { Dropped = id, DeletedKeys = deleted });

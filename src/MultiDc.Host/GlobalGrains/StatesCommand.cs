@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Text.Json;
 using MultiDc.CommandLine;
 using MultiDc.CommandLine.Output;
-using MultiDc.Host.Applications;
 using MultiDc.OrleansProviders.Queries.Operations;
 using static MultiDc.Host.GlobalGrains.ApplicationCommand;
 

@@ -24,7 +24,9 @@ public sealed class GrainIndex<TGrain, TState, TValue> : IDeclaredIndex
     /// Returns the value to index, or null to leave the grain out. The result must depend only on the stored state. If the function throws
     /// during a write, nothing is written.
     /// </param>
-    /// <param name="version">Increase it whenever <paramref name="select"/> changes. Each version is a separate index.</param>
+    /// <param name="version">
+    /// Each version is a separate index. A changed selector needs no new version, but with one, you can build it before you query it.
+    /// </param>
     /// <param name="stateName">The name of the state. It is required only if the class has several states of this type.</param>
     /// <exception cref="ArgumentException">The name, the version or the type of the value is not valid.</exception>
     public GrainIndex(string name, Func<TState, TValue?> select, int version = 1, string? stateName = null)
@@ -63,6 +65,8 @@ public sealed class GrainIndex<TGrain, TState, TValue> : IDeclaredIndex
     public string? StateName { get; }
 
     string IDeclaredIndex.Id => ToString();
+
+    Delegate IDeclaredIndex.Selector => select;
 
     StoredClass IDeclaredIndex.Resolve(StoredClasses classes) => classes.FindState<TGrain, TState>(StateName);
 

@@ -1,3 +1,5 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using MultiDc.Grains;
 using MultiDc.OrleansProviders.GrainStorage;
 using MultiDc.OrleansProviders.Queries.Core;
@@ -11,23 +13,31 @@ internal interface IDeclaredIndex
 {
     string Id { get; }
 
+    Delegate Selector { get; }
+
     /// <exception cref="InvalidOperationException">The state cannot be indexed.</exception>
     StoredClass Resolve(StoredClasses classes);
 
     IndexValue? Select(object state);
 }
 
-/// <summary>An index that this silo has added.</summary>
-internal sealed record AddedIndex(IDeclaredIndex Declared, QueriedStorage Storage, IndexDefinition Definition);
-
 /// <summary>All indexes of one state of a grain class.</summary>
-internal sealed class StateIndexes(IndexDefinition[] indexes)
+internal sealed class StateIndexes(AddedIndex[] indexes)
 {
-    private readonly TrackedIndex[] tracked = Array.ConvertAll(indexes, static index => index.Tracked);
+    private volatile Maintained? maintained;
 
-    /// <summary>The writer that the activation keeps. Without an activation, a new one that knows no former entry.</summary>
-    public IndexWriter WriterOf(GrainId grain, IGrainContext? activation)
+    /// <summary>
+    /// The writer that the activation keeps. Without an activation, or after a move to another copy, a new one that knows no former entry.
+    /// Null if no index can be maintained.
+    /// </summary>
+    public IndexWriter? WriterOf(GrainId grain, IGrainContext? activation)
     {
+        var current = FindMaintained();
+        if (current.Definitions.Length == 0)
+        {
+            return null;
+        }
+
         var writers = activation?.GetComponent<Writers>();
         if (writers is null)
         {
@@ -35,13 +45,28 @@ internal sealed class StateIndexes(IndexDefinition[] indexes)
             activation?.SetComponent(writers);
         }
 
-        if (!writers.TryGetValue(this, out var writer))
+        if (!writers.TryGetValue(this, out var writer) || writer.Indexes != current.Definitions)
         {
-            writers[this] = writer = new(indexes, tracked, ApplicationKeys.TagOf(grain));
+            writers[this] = writer = new(current.Definitions, current.Tracked, ApplicationKeys.TagOf(grain));
         }
 
         return writer;
     }
+
+    private Maintained FindMaintained()
+    {
+        var moves = indexes.Sum(static index => index.Current.Number);
+        if (maintained is { } known && known.Moves == moves)
+        {
+            return known;
+        }
+
+        var definitions = indexes.Select(static index => index.Current).Where(static copy => copy.Refusal is null)
+            .Select(static copy => copy.Definition).ToArray();
+        return maintained = new(moves, definitions, Array.ConvertAll(definitions, static index => index.Tracked));
+    }
+
+    private sealed record Maintained(int Moves, IndexDefinition[] Definitions, TrackedIndex[] Tracked);
 
     private sealed class Writers : Dictionary<StateIndexes, IndexWriter>;
 }
@@ -49,14 +74,16 @@ internal sealed class StateIndexes(IndexDefinition[] indexes)
 /// <summary>The indexes of this silo. They are resolved at first use, because that needs the grain storages, which need this.</summary>
 internal sealed class GrainIndexes
 {
+    private readonly IServiceProvider services;
     private readonly Lazy<AddedIndex[]> all;
     private readonly Lazy<Dictionary<StateOfType, StateIndexes>> byState;
 
     public GrainIndexes(IServiceProvider services, IEnumerable<IDeclaredIndex> declared)
     {
+        this.services = services;
         Classes = new(services);
         all = new(() => Resolve([.. declared.Distinct()]));
-        byState = new(() => All.GroupBy(StateOf, static index => index.Definition)
+        byState = new(() => All.GroupBy(StateOf)
             .ToDictionary(static group => group.Key, static group => new StateIndexes([.. group])));
     }
 
@@ -114,7 +141,8 @@ internal sealed class GrainIndexes
         try
         {
             var stored = index.Resolve(Classes);
-            return new(index, stored.Storage, new(new(stored.Storage.Keys, index.Id), stored.States, index.Select));
+            var fingerprint = Classes.FingerprintOf(stored, index.Selector);
+            return new(index, stored, fingerprint, services.GetRequiredService<ILogger<IndexLifecycle>>());
         }
         catch (InvalidOperationException exception)
         {

@@ -9,6 +9,8 @@ namespace MultiDc.OrleansProviders.Queries;
 /// <summary>Checks the arguments of queries, and turns keys into grains.</summary>
 internal sealed class GrainQueries(GrainIndexes indexes) : IGrainQueries
 {
+    private const int RecordsAtOnce = 64;
+
     public IAsyncEnumerable<GrainId> ListAsync<TGrain>(GrainId? after, CancellationToken cancellationToken)
     {
         var type = indexes.Classes.TypeOf(typeof(TGrain));
@@ -35,8 +37,7 @@ internal sealed class GrainQueries(GrainIndexes indexes) : IGrainQueries
     {
         ArgumentNullException.ThrowIfNull(index);
         var wanted = IndexValue.Of(value) ?? throw new ArgumentNullException(nameof(value), "Null is not indexed, so it cannot be found.");
-        var added = indexes.Get(index);
-        return FindAsync<TState>(added, Continue(added, QueryRange.Equal(added.Definition.Keys, wanted), after), cancellationToken);
+        return Find<TState>(indexes.Get(index), keys => QueryRange.Equal(keys, wanted), after, cancellationToken);
     }
 
     public IAsyncEnumerable<StoredGrain<TState>> FindRangeAsync<TGrain, TState, TValue>(
@@ -44,27 +45,35 @@ internal sealed class GrainQueries(GrainIndexes indexes) : IGrainQueries
         CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(index);
-        var added = indexes.Get(index);
-        var range = QueryRange.Between(added.Definition.Keys, IndexValue.Of(from), IndexValue.Of(before), descending);
-        return FindAsync<TState>(added, Continue(added, range, after), cancellationToken);
+        var lowest = IndexValue.Of(from);
+        var end = IndexValue.Of(before);
+        return Find<TState>(indexes.Get(index), keys => QueryRange.Between(keys, lowest, end, descending), after, cancellationToken);
     }
 
     public Task WaitForIndexAsync<TGrain, TState, TValue>(GrainIndex<TGrain, TState, TValue> index, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(index);
-        return QueryOf(indexes.Get(index)).WaitUntilReadyAsync(cancellationToken);
+        return indexes.Get(index).WaitUntilReadyAsync(cancellationToken);
     }
 
-    private static IndexQuery QueryOf(AddedIndex index) => new(index.Definition, index.Storage.Shards, index.Storage.Storage.Options.Time);
+    private static IAsyncEnumerable<StoredGrain<TState>> Find<TState>(
+        AddedIndex index, Func<IndexKeys, QueryRange> rangeIn, string? after, CancellationToken cancellationToken)
+    {
+        if (string.IsNullOrEmpty(after))
+        {
+            return FindAsync<TState>(index, rangeIn, cancellationToken);
+        }
 
-    private static QueryRange Continue(AddedIndex index, QueryRange range, string? after) =>
-        string.IsNullOrEmpty(after) ? range : range.After(Cursors.Parse(after, index.Definition.Keys.AllEntries));
+        // A wrong cursor is refused before the enumeration begins.
+        _ = Cursors.ParseEntry(after, index.Definition.Keys);
+        return FindAsync<TState>(index, keys => rangeIn(keys).After(Cursors.ParseEntry(after, keys)), cancellationToken);
+    }
 
     private static async IAsyncEnumerable<StoredGrain<TState>> FindAsync<TState>(
-        AddedIndex index, QueryRange range, [EnumeratorCancellation] CancellationToken cancellationToken)
+        AddedIndex index, Func<IndexKeys, QueryRange> rangeIn, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         await index.Storage.Scans.RequireWholeTypeNamesAsync(index.Definition.States.Type, cancellationToken).ConfigureAwait(false);
-        await foreach (var (read, entry) in QueryOf(index).FindAsync(range, cancellationToken).ConfigureAwait(false))
+        await foreach (var (read, entry) in index.FindAsync(rangeIn, cancellationToken).ConfigureAwait(false))
         {
             yield return new(StateKey.GrainOf(read.Tag, read.Key), (TState)read.State!, Cursors.Of(entry));
         }
@@ -76,14 +85,8 @@ internal sealed class GrainQueries(GrainIndexes indexes) : IGrainQueries
         var scans = stored.Storage.Scans;
         await scans.RequireWholeTypeNamesAsync(stored.States.Type, cancellationToken).ConfigureAwait(false);
         var reader = new StateReader(stored.Storage.Shards.Keyspace, stored.States, select: null);
-        await foreach (var entry in scans.ScanAsync(stored.States.Prefix, afterKey, cancellationToken).ConfigureAwait(false))
+        await foreach (var read in scans.ScanAsync(stored.States, reader, afterKey, cancellationToken).ConfigureAwait(false))
         {
-            if (stored.States.TagOf(entry) is not { } tag)
-            {
-                continue;
-            }
-
-            var read = await reader.DecodeAsync(tag, entry, cancellationToken).ConfigureAwait(false);
             if (read.Failure is { } failure)
             {
                 throw failure;
@@ -91,19 +94,28 @@ internal sealed class GrainQueries(GrainIndexes indexes) : IGrainQueries
 
             if (read.State is { } state)
             {
-                yield return new(StateKey.GrainOf(tag, read.Key), (TState)state, Cursors.Of(read.Key));
+                yield return new(StateKey.GrainOf(read.Tag, read.Key), (TState)state, Cursors.Of(read.Key));
             }
         }
     }
 
     private static async IAsyncEnumerable<GrainId> ListAsync(
-        QueriedStorage storage, GrainType type, string? afterTag, [EnumeratorCancellation] CancellationToken cancellationToken)
+        ListedStorage listed, GrainType type, string? afterTag, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
+        var storage = listed.Storage;
         await storage.Scans.RequireWholeTypeNamesAsync(type, cancellationToken).ConfigureAwait(false);
-        await foreach (var key in storage.Scans.ListAsync(storage.Keys.StatesOf(type), afterTag, cancellationToken).ConfigureAwait(false))
+        var keys = storage.Scans.ListAsync(storage.Keys.StatesOf(type), afterTag, cancellationToken);
+        await foreach (var some in keys.Chunk(RecordsAtOnce).ConfigureAwait(false))
         {
-            yield return StateKey.GrainOf(key.Tag, key.In(storage.Keys));
+            var isBlank = await Task.WhenAll(some.Select(IsBlankAsync)).ConfigureAwait(false);
+            foreach (var key in some.Where((_, at) => !isBlank[at]))
+            {
+                yield return StateKey.GrainOf(key.Tag, key.In(storage.Keys));
+            }
         }
+
+        async Task<bool> IsBlankAsync(StateKey key) => listed.BlankTests.TryGetValue(key.Name, out var test)
+            && await test(key.In(storage.Keys), cancellationToken).ConfigureAwait(false);
     }
 
     // Both lists are in the order of their keys.

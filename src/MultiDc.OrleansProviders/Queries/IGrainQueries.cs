@@ -57,6 +57,7 @@ public interface IGrainQueries
         CancellationToken cancellationToken = default);
 
     /// <summary>Waits without a time limit until an index can be queried.</summary>
+    /// <exception cref="OrleansException">A state cannot be indexed, or the selector does not depend only on the stored state.</exception>
     /// <param name="index">An index that this silo has added.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     Task WaitForIndexAsync<TGrain, TState, TValue>(GrainIndex<TGrain, TState, TValue> index, CancellationToken cancellationToken = default);

@@ -18,7 +18,7 @@ internal sealed class IndexLifecycle(IServiceProvider services, GrainIndexes ind
     public void Participate(ISiloLifecycle lifecycle)
     {
         var stop = new CancellationTokenSource();
-        IndexWorker[] workers = [];
+        IndexDuties[] workers = [];
         var running = Task.CompletedTask;
         lifecycle.Subscribe(nameof(IndexLifecycle), ServiceLifecycleStage.Active, StartAsync, StopAsync);
 
@@ -54,12 +54,12 @@ internal sealed class IndexLifecycle(IServiceProvider services, GrainIndexes ind
         }
     }
 
-    private IndexWorker CreateWorker(AddedIndex index)
+    private IndexDuties CreateWorker(AddedIndex index)
     {
         var options = index.Storage.Storage.Options;
         var connection = new ProviderConnection(services, options) { Queue = QueueKind.Background };
         var silo = services.GetRequiredService<ILocalSiloDetails>();
         var self = new Core.WorkerRecord(Guid.NewGuid(), $"{silo.ClusterId}/{silo.Name}", null);
-        return new(index.Definition, new(connection.Keyspace), self, options.Time, logger);
+        return new(index, new(connection.Keyspace), self, logger);
     }
 }

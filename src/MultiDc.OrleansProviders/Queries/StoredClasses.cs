@@ -1,11 +1,17 @@
 using System.Collections.Concurrent;
+using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 using MultiDc.OrleansProviders.GrainStorage;
+using MultiDc.OrleansProviders.OrleansInternals;
 using MultiDc.OrleansProviders.Queries.Core;
+using MultiDc.OrleansProviders.Queries.Fingerprints;
 using MultiDc.OrleansProviders.Queries.Runtime;
 using MultiDc.OrleansProviders.Queueing;
 using MultiDc.OrleansProviders.Shared;
 using Orleans.Metadata;
+using Orleans.Serialization;
+using Orleans.Serialization.Configuration;
 using Orleans.Storage;
 
 namespace MultiDc.OrleansProviders.Queries;
@@ -25,7 +31,12 @@ internal sealed class QueriedStorage(IServiceProvider services, MultiDcGrainStor
 }
 
 /// <summary>One state of a grain class, and where it is stored.</summary>
-internal sealed record StoredClass(QueriedStorage Storage, StateClass States);
+internal sealed record StoredClass(QueriedStorage Storage, StateClass States, Type Grain, Type State);
+
+/// <summary>The states of a grain class in one storage.</summary>
+/// <param name="Storage">The storage.</param>
+/// <param name="BlankTests">By the name of a transactional state, tells whether its key only has the record that a read leaves.</param>
+internal sealed record ListedStorage(QueriedStorage Storage, Dictionary<string, Func<string, CancellationToken, Task<bool>>> BlankTests);
 
 /// <summary>Finds where the states of a grain class are stored, and refuses those for which a query could not be exact.</summary>
 internal sealed class StoredClasses(IServiceProvider services)
@@ -48,7 +59,7 @@ internal sealed class StoredClasses(IServiceProvider services)
 
     /// <summary>The storages of all states of a class.</summary>
     /// <exception cref="InvalidOperationException">The class has no state, or one that cannot be listed.</exception>
-    public QueriedStorage[] FindStorages(Type grain)
+    public ListedStorage[] FindStorages(Type grain)
     {
         var states = Declared.Of(grain);
         if (states.Length == 0)
@@ -57,7 +68,23 @@ internal sealed class StoredClasses(IServiceProvider services)
                 $"{grain.Name} declares no stored state. Queries need a [PersistentState] parameter or the base class Grain<TState>.");
         }
 
-        return [.. states.Select(state => StorageOf(grain, state)).Distinct()];
+        return
+        [
+            .. from state in states
+               group state by StorageOf(grain, state) into same
+               let transactional = same.Where(static state => OrleansTypes.IsTransactionalState(state.Stored))
+                   .DistinctBy(static one => one.Name)
+               select new ListedStorage(same.Key, transactional.ToDictionary(static one => one.Name, one => BlankTestOf(same.Key, one))),
+        ];
+    }
+
+    public IndexFingerprint FingerprintOf(StoredClass stored, Delegate selector)
+    {
+        var parts = services.GetRequiredService<IOptions<TypeManifestOptions>>().Value.Serializers.Concat(Declared.AllClasses.Values);
+        var code = new ApplicationCode(
+            [stored.Grain.Assembly, stored.State.Assembly, selector.Method.Module.Assembly], parts.Select(static type => type.Assembly));
+        var settings = services.GetRequiredService<IOptions<OrleansJsonSerializerOptions>>().Value.JsonSerializerSettings;
+        return IndexFingerprint.Of(code, stored.State, selector, stored.Storage.Storage.Options.GrainStorageSerializer, settings);
     }
 
     /// <exception cref="InvalidOperationException">The class has no such state, or several, or one that cannot be queried.</exception>
@@ -84,8 +111,19 @@ internal sealed class StoredClasses(IServiceProvider services)
         }
 
         var storage = StorageOf(grain, state);
-        return new(storage, new(storage.Keys, type, state.Name, content => storage.Storage.Deserialize<TState>(content)!));
+        var states = new StateClass(storage.Keys, type, state.Name, content => storage.Storage.Deserialize<TState>(content)!)
+        {
+            HasSiblings = all.Length > 1,
+        };
+        return new(storage, states, grain, typeof(TState));
     }
+
+    private static Func<string, CancellationToken, Task<bool>> BlankTestOf(QueriedStorage storage, DeclaredState state) =>
+        typeof(StoredClasses).GetMethod(nameof(IsBlankAsync), BindingFlags.NonPublic | BindingFlags.Static)!.MakeGenericMethod(state.Stored)
+            .CreateDelegate<Func<string, CancellationToken, Task<bool>>>(storage.Storage);
+
+    private static async Task<bool> IsBlankAsync<T>(MultiDcGrainStorage storage, string key, CancellationToken cancellationToken) =>
+        await storage.FindReplaceableAsync<T>(key, cancellationToken).ConfigureAwait(false) is not null;
 
     private QueriedStorage StorageOf(Type grain, DeclaredState state)
     {

@@ -57,11 +57,11 @@ public sealed class IndexDoctorTests : IDisposable
     public async Task Too_many_marks_are_a_finding_unless_they_are_being_repaired()
     {
         await shop.BuildAsync(Id);
-        await shop.PutOrdersAsync(1100);
-        await AssertFindingAsync(Severity.Warning, "is stuck, because no silo declares it. It has more than 1000 marks");
+        await shop.PutOrdersAsync(5100);
+        await AssertFindingAsync(Severity.Warning, "is stuck, because no silo declares it. It has more than 5000 marks");
 
         await shop.DeclareAsync(Id);
-        await AssertFindingAsync(Severity.Warning, "It has more than 1000 marks, and silo 'eu/one' has made no progress");
+        await AssertFindingAsync(Severity.Warning, "It has more than 5000 marks, and silo 'eu/one' has made no progress");
 
         shop.Time.DuringPause = _ => shop.RemoveFirstMarkAsync(Id);
         Assert.Empty(await ExamineAsync());
@@ -83,6 +83,20 @@ public sealed class IndexDoctorTests : IDisposable
         await shop.PutOrdersAsync(2);
         var finding = await AssertFindingAsync(Severity.Warning, "nothing removes the marks. It has 2 so far");
         Assert.StartsWith("multidc grains indexes shop --keyspace default --drop by.1", finding.Remedy);
+    }
+
+    [Fact]
+    public async Task A_copy_that_another_has_replaced_gives_no_finding()
+    {
+        await shop.BuildAsync(Id);
+        await shop.PutOrdersAsync(2);
+        await shop.BuildAsync($"{Id}.0123456789ab");
+        await shop.DeclareAsync($"{Id}.0123456789ab");
+
+        var survey = await SurveyAsync();
+
+        Assert.Equal(2, survey.Found.Count);
+        Assert.Empty(Examination.Of(SampleFacts.Healthy with { Indexes = survey.Found }).Findings);
     }
 
     [Fact]
@@ -108,7 +122,7 @@ public sealed class IndexDoctorTests : IDisposable
         await shop.Keyspace.PutAsync($"shop/index/audits/{Id}", """1:{"missing":3,"obsolete":0}""");
 
         var finding = await AssertFindingAsync(Severity.Warning, "lacked the entries of 3 states");
-        Assert.Contains("increase the version", finding.Remedy);
+        Assert.Contains("only on the stored state", finding.Remedy);
     }
 
     [Fact]

@@ -50,7 +50,9 @@ internal sealed class IndexedShop(IMultiDcClient client, string name = "shop")
 
     public Task RunWorkerAsync(string id, CancellationToken stop) =>
         new IndexWorker(IndexOf(id), new(Keyspace), new(Guid.NewGuid(), "eu/one", null), TimeProvider.System, NullLogger.Instance)
-            .RunAsync(stop);
+        {
+            OnMissing = static state => throw new InvalidOperationException($"{state} has no entry"),
+        }.RunAsync(stop);
 
     /// <summary>Writes the key of a worker that does nothing.</summary>
     public Task DeclareAsync(string id, string? problem = null) => Keyspace.PutAsync(

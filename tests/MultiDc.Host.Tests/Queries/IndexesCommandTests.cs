@@ -94,6 +94,22 @@ public sealed class IndexesCommandTests : IDisposable
         Assert.Equal(Enumerable.Repeat("shop/index/by.10/", 3), await shop.ListTrackersAsync());
     }
 
+    [Fact]
+    public async Task A_drop_removes_one_copy_or_all_of_them()
+    {
+        await shop.BuildAsync("by.1");
+        await shop.BuildAsync("by.1.0123456789ab");
+        await shop.BuildAsync("by.1.ba9876543210");
+        await shop.DeclareAsync("by.1.ba9876543210");
+        Assert.Equal(3, (await shop.RunAsync(Drop)).ExitCode);
+        Assert.Equal(0, (await shop.RunAsync($"{Drop}.0123456789ab")).ExitCode);
+        Assert.Equal(2 * 3, (await shop.ListTrackersAsync()).Count);
+
+        await shop.Keyspace.DeleteAsync("shop/index/workers/by.1.ba9876543210");
+        Assert.Equal(0, (await shop.RunAsync(Drop)).ExitCode);
+        Assert.Empty(await shop.ListTrackersAsync());
+    }
+
     [Theory]
     [InlineData("indexes shop --drop by", 2)]
     [InlineData("indexes shop --drop by.01", 2)]

@@ -44,6 +44,19 @@ public sealed class IndexFormatTests
     }
 
     [Fact]
+    public void The_keys_of_a_copy_are_those_of_the_golden_file_and_it_accepts_a_cursor_without_a_fingerprint()
+    {
+        var copy = new IndexKeys(Application, IndexIds.OfCopy("by-customer.1", "0123456789ab"));
+        var entry = copy.Entry(IndexValue.Of("ada")!, "{order/17}");
+        string[] lines = [entry, copy.Mark("{order/17}"), copy.Worker, copy.Audit, copy.AuditOfBuild("ba9876543210")];
+        Assert.Equal(File.ReadAllLines(GoldenFile.Replace("indexes-1", "indexes-2", StringComparison.Ordinal)), lines);
+
+        Assert.Equal(entry, System.Text.Encoding.UTF8.GetString(Cursors.ParseEntry(File.ReadAllLines(GoldenFile)[^1], copy)));
+        var other = new IndexKeys(Application, IndexIds.OfCopy("by-customer.1", "ba9876543210"));
+        Assert.Throws<ArgumentException>(() => Cursors.ParseEntry(Cursors.Of(entry), other));
+    }
+
+    [Fact]
     public void Entries_sort_like_their_values()
     {
         Check(Gen.Long);
@@ -52,6 +65,7 @@ public sealed class IndexFormatTests
         Check(Gen.Guid);
         Check(Gen.TimeSpan);
         Check(Gen.DateOnly);
+        Check(Gen.Select(Gen.Int[0, 3], Gen.Enum<DateTimeKind>(), static (hours, kind) => new DateTime(2026, 1, 1, hours, 0, 0, kind)));
         Check(Gen.Select(Gen.Int, Gen.Int, Gen.Int, Gen.Bool, Gen.Byte[0, 28], static (a, b, c, sign, scale) =>
             new decimal(a, b, c, sign, scale)));
         decimal[] edges = [decimal.MinValue, -1m, -0.0m, 0m, 1e-28m, 1.0m, 1.00m, decimal.MaxValue];

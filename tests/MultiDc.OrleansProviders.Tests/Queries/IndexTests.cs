@@ -46,7 +46,7 @@ public sealed class IndexTests : QueryTests
     {
         await WriteAsync(New, "1", "ada");
         await KeepUpAsync(New);
-        await Keyspace.DeleteRangeAsync(KeyInterval.OfPrefix("shop/index/by-customer.1/"));
+        await Keyspace.DeleteRangeAsync(KeyInterval.OfPrefix(Prefix));
         Assert.Contains("it is being built", (await Assert.ThrowsAsync<MultiDcRejectedException>(() => FindAsync("ada"))).Message);
         await KeepUpAsync(New);
         Assert.Equal(["1"], await FindAsync("ada"));
@@ -56,12 +56,14 @@ public sealed class IndexTests : QueryTests
     public async Task Too_many_marks_make_queries_wait()
     {
         await KeepUpAsync(New);
-        await Task.WhenAll(Enumerable.Range(0, 1000).Select(number => WriteAsync(Old, $"{number}", "ada")));
-        Assert.Equal(1000, (await FindAsync("ada")).Length);
+        await WriteAsync(Old, "0", "ada");
+        var stored = (await Keyspace.GetStringAsync("shop/state/{purchase/0}/purchase"))!;
+        await Task.WhenAll(Enumerable.Range(1, 4999).Select(at => Keyspace.PutAsync($"shop/state/{{purchase/{at}}}/purchase", stored)));
+        Assert.Equal(5000, (await FindAsync("ada")).Length);
         await WriteAsync(Old, "last", "ada");
-        Assert.Contains("more than 1000 states", (await Assert.ThrowsAsync<MultiDcRejectedException>(() => FindAsync("ada"))).Message);
+        Assert.Contains("more than 5000 states", (await Assert.ThrowsAsync<MultiDcRejectedException>(() => FindAsync("ada"))).Message);
         await KeepUpAsync(New);
-        Assert.Equal(1001, (await FindAsync("ada")).Distinct().Count());
+        Assert.Equal(5001, (await FindAsync("ada")).Distinct().Count());
     }
 
     [Fact]
@@ -128,7 +130,7 @@ public sealed class IndexTests : QueryTests
             Assert.True(found.Add(purchase.Id));
             if (found.Count == 1)
             {
-                await Keyspace.DeleteRangeAsync(KeyInterval.OfPrefix("shop/index/by-customer.1/"));
+                await Keyspace.DeleteRangeAsync(KeyInterval.OfPrefix(Prefix));
             }
         }
 
@@ -138,12 +140,15 @@ public sealed class IndexTests : QueryTests
     [Fact]
     public async Task A_selector_that_throws_prevents_the_write_and_fails_queries_until_the_state_is_corrected()
     {
-        await Assert.ThrowsAsync<FormatException>(() => WriteAsync(New, "1", "poison"));
+        var refusal = await Assert.ThrowsAsync<OrleansException>(() => WriteAsync(New, "1", "poison"));
+        Assert.Contains("'by-customer.1'", refusal.Message);
+        Assert.IsType<FormatException>(refusal.InnerException);
         Assert.Empty(await KeysAsync());
 
         await WriteAsync(Old, "1", "poison");
         Assert.Contains("'shop/state/{purchase/1}/purchase' makes the selector of the index throw: no customer", await KeepUpAsync(New));
         Assert.Contains("{purchase/1}", (await Assert.ThrowsAsync<OrleansException>(() => FindAsync("ada"))).Message);
+        Assert.Contains("{purchase/1}", (await Assert.ThrowsAsync<OrleansException>(() => Queries.WaitForIndexAsync(ByCustomer))).Message);
         await WriteAsync(New, "1", "ada");
         Assert.Equal(0, await CountAsync("m"));
         Assert.Equal(["1"], await FindAsync("ada"));
@@ -170,14 +175,15 @@ public sealed class IndexTests : QueryTests
     }
 
     [Fact]
-    public async Task The_audit_adds_and_counts_the_entries_that_a_changed_selector_lacks()
+    public async Task More_failing_states_than_a_query_accepts_marks_are_reported_too()
     {
-        await WriteAsync(New, "1", "ada");
+        await WriteAsync(Old, "0", "poison");
         await KeepUpAsync(New);
-        var changed = new GrainIndex<PurchaseGrain, Purchase, string>("by-customer", static one => one.Customer?.ToUpperInvariant());
-        var app = Version(silo => silo.AddMultiDcGrainIndex(changed));
-        Assert.Equal(new(Missing: 1, Obsolete: 1), await AuditAsync(app));
-        Assert.Equal(["1"], await KeysOfAsync(app.GetRequiredService<IGrainQueries>().FindAsync(changed, "ADA")));
+        var stored = (await Keyspace.GetStringAsync("shop/state/{purchase/0}/purchase"))!;
+        await Task.WhenAll(Enumerable.Range(1, 5100).Select(at => Keyspace.PutAsync($"shop/state/{{purchase/{at}}}/purchase", stored)));
+
+        Assert.Contains("selector", (await Assert.ThrowsAsync<OrleansException>(() => FindAsync("ada"))).Message);
+        Assert.Contains("selector", (await Assert.ThrowsAsync<OrleansException>(() => Queries.WaitForIndexAsync(ByCustomer))).Message);
     }
 
     [Fact]
@@ -186,10 +192,10 @@ public sealed class IndexTests : QueryTests
         await Task.WhenAll(Enumerable.Range(0, 100).Select(at => WriteAsync(New, $"{at}", "ada")));
         await KeepUpAsync(New);
         await Keyspace.DeleteRangeAsync(KeyInterval.OfPrefix("shop/state/"));
-        var index = New.GetRequiredService<GrainIndexes>().All[0];
+        var index = IndexOf(New);
         var audit = new IndexAudit(index.Definition, index.Storage.Shards);
 
-        // Each shard needs four pages, so an audit that started over would never finish.
+        // Each shard needs three pages, so an audit that started over would never finish.
         var pages = 0;
         Faults.OnRead = (_, key) => key.Span[^1] == '/' && ++pages % 7 == 0 ? RejectionReason.Unavailable : null;
         var failures = 0;
@@ -212,6 +218,7 @@ public sealed class IndexTests : QueryTests
             await WriteAsync(New.Storage(), Id($"{at}"), "purchase", new() { Customer = "ada", Note = note });
         }
 
+        await Queries.WaitForIndexAsync(ByCustomer);
         var reads = 0;
         Faults.OnRead = (_, key) =>
         {
@@ -228,10 +235,11 @@ public sealed class IndexTests : QueryTests
         await KeepUpAsync(New);
         var other = new GrainIndex<PurchaseGrain, Basket, string>("by-customer", static basket => basket.Item);
         var app = Version(silo => silo.AddMultiDcGrainIndex(other));
-        var refusal = await Assert.ThrowsAsync<MultiDcRejectedException>(() => KeepUpAsync(app));
-        Assert.Contains("another grain class or state", refusal.Message);
+        await app.Storage().SetAsync(Id("1"), "tea", "basket");
         var query = app.GetRequiredService<IGrainQueries>().FindAsync(other, "tea");
         await Assert.ThrowsAsync<MultiDcRejectedException>(async () => await query.ToArrayAsync());
+        await KeepUpAsync(app);
+        Assert.Equal(Id("1"), (await query.SingleAsync()).Id);
     }
 
     [Fact]
@@ -242,17 +250,25 @@ public sealed class IndexTests : QueryTests
             at => WriteAsync(Old.Storage(), Id($"{at}"), "purchase", new() { Customer = "ada", Note = note })));
         Faults.OnWrite = static (_, operation) =>
             operation is TrackOperation { Step: TrackerStep.Complete } ? WriteFault.RequestLost : null;
-        await Assert.ThrowsAsync<MultiDcOutcomeUnknownException>(() => KeepUpAsync(New));
+
+        // Pages with values hold only a few of these states.
+        var added = IndexOf(New);
+        var index = added.Definition with { States = added.Definition.States with { HasSiblings = false } };
+        await Assert.ThrowsAsync<MultiDcOutcomeUnknownException>(
+            () => new IndexUpkeep(index, added.Storage.Shards).RunAsync(mayBeStale: false, default));
         Faults.OnWrite = null;
 
         var selected = 0;
-        var counting = new GrainIndex<PurchaseGrain, Purchase, string>("by-customer", purchase =>
+        var counting = index with
         {
-            Interlocked.Increment(ref selected);
-            return purchase.Customer;
-        });
-        await KeepUpAsync(Version(silo => silo.AddMultiDcGrainIndex(counting)));
-        Assert.InRange(selected, 1, 70);
+            Select = state =>
+            {
+                Interlocked.Increment(ref selected);
+                return index.Select(state);
+            },
+        };
+        await new IndexUpkeep(counting, added.Storage.Shards).RunAsync(mayBeStale: false, default);
+        Assert.InRange(selected, 1, 2 * 70);
         Assert.Equal(80, (await FindAsync("ada")).Length);
         Assert.Equal(0, await CountAsync("b"));
     }

@@ -26,6 +26,9 @@ public abstract class QueryTests : ProviderTests
 
     protected IGrainQueries Queries => New.GetRequiredService<IGrainQueries>();
 
+    /// <summary>The prefix of the copy of <see cref="ByCustomer"/>.</summary>
+    protected string Prefix => IndexOf(New).Definition.Keys.Prefix;
+
     private protected HurriedTime Time { get; } = new();
 
     protected static GrainId Id(string key) => GrainId.Create("purchase", key);
@@ -58,9 +61,11 @@ public abstract class QueryTests : ProviderTests
         return unreadable;
     }
 
+    private protected static AddedIndex IndexOf(IServiceProvider version) => version.GetRequiredService<GrainIndexes>().All[0];
+
     private protected static Task<AuditRecord?> AuditAsync(IServiceProvider version)
     {
-        var index = version.GetRequiredService<GrainIndexes>().All[0];
+        var index = IndexOf(version);
         return new IndexAudit(index.Definition, index.Storage.Shards).RunAsync(default);
     }
 
@@ -69,5 +74,5 @@ public abstract class QueryTests : ProviderTests
 
     protected Task<string[]> FindAsync(string customer) => KeysOfAsync(Queries.FindAsync(ByCustomer, customer));
 
-    protected Task<long> CountAsync(string kind) => Keyspace.CountAsync($"shop/index/by-customer.1/{kind}/");
+    protected Task<long> CountAsync(string kind) => Keyspace.CountAsync($"{Prefix}{kind}/");
 }

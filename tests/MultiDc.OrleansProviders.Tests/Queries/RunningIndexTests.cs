@@ -45,13 +45,51 @@ public sealed class RunningIndexTests : QueryTests
         await grain.ClearAsync();
         Assert.Equal(1, await CountAsync("e"));
         await app.StopAsync();
-        Assert.Null(await Keyspace.GetEntryAsync("shop/index/workers/by-customer.1"));
+        Assert.Equal(0, await Keyspace.CountAsync("shop/index/workers/"));
 
         static string Describe(WriteOperation step)
         {
             var parts = System.Text.Encoding.UTF8.GetString(step.Key.Span).Split('/');
             return (step is PutOperation ? "+" : "-") + (parts[1] == "state" ? "state" : parts[3]);
         }
+    }
+
+    [Fact]
+    public async Task A_grain_whose_transactional_state_was_only_read_is_not_listed()
+    {
+        await using var app = await StartAsync(new(), "default", static silo => silo.UseTransactions());
+        await app.Grains.GetGrain<IListedPurseGrain>("written").AddAsync(1);
+        Assert.Equal(0, await app.Grains.GetGrain<IListedPurseGrain>("mistyped").GetAsync());
+
+        Assert.NotEqual(0, await Keyspace.CountAsync("shop/state/{listed-purse/mistyped}"));
+        var listed = await app.Services.GetRequiredService<IGrainQueries>().ListAsync<ListedPurseGrain>().ToArrayAsync();
+        Assert.Equal("written", Assert.Single(listed).Key.ToString());
+    }
+
+    [Fact]
+    public async Task The_first_start_of_a_build_audits_the_index()
+    {
+        await Task.WhenAll(Enumerable.Range(0, 300).Select(at => WriteAsync(Old, $"{at}", "ada")));
+        await WriteAsync(Old, "last", "bob");
+        await KeepUpAsync(New);
+
+        // The sample does not reach this state.
+        var index = IndexOf(New).Definition;
+        await Keyspace.WriteAsync(index.Maintain([], [Do.Delete(index.EntryOf(new Purchase { Customer = "bob" }, "{purchase/last}")!)]));
+        Assert.Empty(await FindAsync("bob"));
+
+        var time = new Microsoft.Extensions.Time.Testing.FakeTimeProvider();
+        await using var app = await StartAsync(new(), "default", silo => silo.AddMultiDcGrainIndex(ByCustomer).Services
+            .Configure<MultiDcStorageOptions>("Default", options => options.Time = time));
+        await UntilAsync(
+            () =>
+            {
+                time.Advance(TimeSpan.FromMilliseconds(500));
+                return Task.FromResult(IndexOf(app.Services).Current.Number == 1);
+            },
+            app.Log.Warnings);
+        await KeepUpAsync(app.Services);
+        Assert.Equal(["last"], await KeysOfAsync(app.Services.GetRequiredService<IGrainQueries>().FindAsync(ByCustomer, "bob")));
     }
 
     [Fact]

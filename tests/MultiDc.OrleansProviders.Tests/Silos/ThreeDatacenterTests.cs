@@ -101,6 +101,7 @@ public sealed class ThreeDatacenterTests(ThreeDatacenters shared) : IClassFixtur
         var queries = next.Services.GetRequiredService<IGrainQueries>();
 
         // The worker's pauses run on this clock.
+        var marks = next.Services.GetRequiredService<OrleansProviders.Queries.GrainIndexes>().All[0].Definition.Keys.AllMarks;
         var building = queries.WaitForIndexAsync(index);
         await UntilAsync(() => Advance() && building.IsCompleted, next.Log.Warnings);
         await building;
@@ -109,7 +110,7 @@ public sealed class ThreeDatacenterTests(ThreeDatacenters shared) : IClassFixtur
         Assert.Equal("123", string.Concat(await queries.FindAsync(index, "ada").Select(static one => one.Id.Key).ToArrayAsync()));
         Assert.Equal(3, await queries.ListAsync<PurchaseGrain>().CountAsync());
         await UntilAsync(
-            async () => Advance() && await Cluster.ClientIn("dc2").Keyspace("default").CountAsync("shop/index/by-customer.1/m/") == 0,
+            async () => Advance() && await Cluster.ClientIn("dc2").Keyspace("default").CountAsync(marks) == 0,
             next.Log.Warnings);
         Assert.DoesNotContain("AccessDenied", next.Log.Warnings());
 

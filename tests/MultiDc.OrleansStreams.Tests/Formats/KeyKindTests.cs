@@ -55,6 +55,7 @@ public sealed class KeyKindTests
         ("Progress", Index.Progress(1), OrleansKeyKind.Owned),
         ("Worker", Index.Worker, OrleansKeyKind.Owned),
         ("Audit", Index.Audit, OrleansKeyKind.Owned),
+        ("AuditOfBuild", Index.AuditOfBuild("0123456789ab"), OrleansKeyKind.Owned),
         ("Claim", Streams.Claim(Tag), OrleansKeyKind.Owned),
         ("Subscription", Streams.Subscription(Tag, Id), OrleansKeyKind.Subscription),
         ("Outbox", Streams.Outbox(Orders, ApplicationKeys.TagOf(Grain)) + "entry", OrleansKeyKind.OutboxEntry),

@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using MultiDc.OrleansProviders.GrainStorage;
-using MultiDc.OrleansProviders.Queries.Core;
 using MultiDc.OrleansProviders.Queries.Runtime;
 
 namespace MultiDc.Simulation.Indexes;
@@ -11,8 +10,8 @@ namespace MultiDc.Simulation.Indexes;
 /// </summary>
 /// <param name="world">The world.</param>
 /// <param name="process">The process.</param>
-/// <param name="index">Null in the application version without the index.</param>
-internal sealed class GrainHost(IndexWorld world, ClientProcess process, IndexDefinition? index)
+/// <param name="edition">Null in the application version without the index.</param>
+internal sealed class GrainHost(IndexWorld world, ClientProcess process, Edition? edition)
 {
     private readonly Dictionary<StoredGrain, Activation> activations = [];
     private readonly StateStore store = CreateStore(process);
@@ -38,7 +37,7 @@ internal sealed class GrainHost(IndexWorld world, ClientProcess process, IndexDe
         return new(connection, new(connection, NullLogger.Instance));
     }
 
-    private IndexWriter? NewWriter(StoredGrain grain) => index is null ? null : new([index], [index.Tracked], grain.Tag);
+    private IndexWriter? NewWriter(StoredGrain grain) => edition is null ? null : new([edition.Index], [edition.Index.Tracked], grain.Tag);
 
     private async Task CallAsync(StoredGrain grain)
     {
@@ -46,7 +45,7 @@ internal sealed class GrainHost(IndexWorld world, ClientProcess process, IndexDe
         {
             activations[grain] = activation = await ActivateAsync(grain);
         }
-        else if (index is not null && world.Random.OneIn(10))
+        else if (edition is not null && world.Random.OneIn(10))
         {
             // A migration keeps the state and its ETag, but not what the writer knew.
             world.Note("ActivationMigrated");
@@ -71,7 +70,7 @@ internal sealed class GrainHost(IndexWorld world, ClientProcess process, IndexDe
         try
         {
             activation.ETag = await writing;
-            world.Note(index is null ? "WrittenWithoutIndex" : "WrittenWithIndex");
+            world.Note(edition is null ? "WrittenWithoutIndex" : $"WrittenBy{edition}");
         }
         catch (Orleans.Storage.InconsistentStateException)
         {
@@ -86,7 +85,7 @@ internal sealed class GrainHost(IndexWorld world, ClientProcess process, IndexDe
     private async Task<Activation> ActivateAsync(StoredGrain grain)
     {
         var stored = await store.ReadAsync(grain.StateKey, default);
-        var state = stored is null ? null : Order.Parse(stored.Content);
+        var state = stored is null ? null : (edition ?? Edition.First).Parse(stored.Content);
         var activation = new Activation(state ?? new()) { ETag = stored?.ETag ?? default, Writer = NewWriter(grain) };
         activation.Writer?.OnRead(activation.ETag, state);
         return activation;

@@ -38,7 +38,7 @@ internal sealed class IndexLedger(IndexWorld world)
         while (log is not null && shadow.Applied.Value < state.Applied)
         {
             var entry = log.Entries[(int)(shadow.Applied.Value - log.StartIndex)];
-            var before = shadow.Tracker;
+            var before = shadow.Trackers;
             shadow.Apply(entry);
             if (entry.Kind == EntryKind.Command && shadow.OwnsKeys && !world.IsDropped(replica.Shard))
             {
@@ -56,35 +56,27 @@ internal sealed class IndexLedger(IndexWorld world)
     /// <summary>The keyspace was dropped, so all its states are gone.</summary>
     public void NoteDrop() => Array.ForEach(world.Grains, grain => grain.History.Add(new(++Moment, 0, null)));
 
-    /// <summary>Null if the index is complete, and has exactly the entries of the current states and no mark.</summary>
-    public string? DescribeInexactness()
+    /// <summary>Null if an edition's copy is complete, and has exactly the entries of the current states and no mark.</summary>
+    public string? DescribeInexactness(Edition edition)
     {
-        if (Owners.FirstOrDefault(static shard => shard.Tracker is not { IsComplete: true }) is { } building)
+        if (Owners.FirstOrDefault(shard => TrackerOf(edition, shard.Trackers) is not { IsComplete: true }) is { } building)
         {
-            return $"the tracker of {building.Id} is {building.Tracker?.ToString() ?? "absent"}";
+            return $"the tracker of {edition} in {building.Id} is {TrackerOf(edition, building.Trackers)?.ToString() ?? "absent"}";
         }
 
         var differences = ReadAll().Keys.Where(IsEntryOrMark).ToHashSet();
-        differences.SymmetricExceptWith(
-            from grain in world.Grains
-            where grain.Current.Order?.Customer is not null
-            select grain.EntryKey(grain.Current.Order!.Customer!));
+        differences.SymmetricExceptWith(world.Grains.Select(edition.EntryKey).OfType<string>());
         return differences.Count == 0 ? null : $"the index lacks or should not have {string.Join(", ", differences)}";
 
-        static bool IsEntryOrMark(string key) => key.StartsWith($"{StoredGrain.IndexPrefix}e/", StringComparison.Ordinal)
-            || key.StartsWith($"{StoredGrain.IndexPrefix}m/", StringComparison.Ordinal);
+        bool IsEntryOrMark(string key) => key.StartsWith($"{edition.Prefix}e/", StringComparison.Ordinal)
+            || key.StartsWith($"{edition.Prefix}m/", StringComparison.Ordinal);
     }
 
-    private void Check(ShadowShard shard, IndexTracker? before)
-    {
-        var tracker = shard.Tracker;
-        if (tracker != before)
-        {
-            var change = DescribeChange(before, tracker);
-            world.Counts.Hit(change);
-            world.Conversation.Tell($"{change} in {shard.Id}");
-        }
+    private static IndexTracker? TrackerOf(Edition edition, IndexTracker[] trackers) =>
+        Array.Find(trackers, tracker => tracker.Index.IndexPrefix == edition.Prefix);
 
+    private void Check(ShadowShard shard, IndexTracker[] before)
+    {
         foreach (var grain in shard.Grains)
         {
             var stored = shard.Find(grain.StateKey);
@@ -94,12 +86,29 @@ internal sealed class IndexLedger(IndexWorld world)
                 grain.History.Add(new(++Moment, revision, stored is null ? null : Decode(stored)));
                 world.Digest.Add(DigestTag.Applied, revision);
             }
+        }
 
-            if (tracker is { IsComplete: true } && !HasEntryOrMark(shard, grain))
-            {
-                world.Violations.Report(
-                    "EntryOrMark", $"after entry {shard.Applied} of {shard.Id}, {grain} is '{grain.Current}' and has neither");
-            }
+        foreach (var edition in world.Application.Editions)
+        {
+            Check(shard, edition, TrackerOf(edition, before));
+        }
+    }
+
+    private void Check(ShadowShard shard, Edition edition, IndexTracker? before)
+    {
+        var tracker = TrackerOf(edition, shard.Trackers);
+        if (tracker != before)
+        {
+            var change = DescribeChange(before, tracker);
+            world.Counts.Hit(change);
+            world.Conversation.Tell($"{change} for {edition} in {shard.Id}");
+        }
+
+        if (tracker is { IsComplete: true } && Array.Find(shard.Grains, grain => !HasEntryOrMark(shard, edition, grain)) is { } missing)
+        {
+            world.Violations.Report(
+                "EntryOrMark",
+                $"after entry {shard.Applied} of {shard.Id}, {missing} is '{missing.Current}' and has neither for {edition}");
         }
     }
 
@@ -112,15 +121,14 @@ internal sealed class IndexLedger(IndexWorld world)
         _ => "TrackerResetDuringBuild",
     };
 
-    private static bool HasEntryOrMark(ShadowShard shard, StoredGrain grain)
+    private static bool HasEntryOrMark(ShadowShard shard, Edition edition, StoredGrain grain)
     {
-        if (shard.Find(grain.MarkKey) is not null)
+        if (shard.Find(edition.MarkKey(grain)) is not null)
         {
             return true;
         }
 
-        var state = grain.Current;
-        return state.Order?.Customer is { } customer ? shard.Find(grain.EntryKey(customer)) is not null : !state.IsUnreadable;
+        return edition.EntryKey(grain) is { } entry ? shard.Find(entry) is not null : !grain.Current.IsUnreadable;
     }
 
     private Order? Decode(KeyValueEntry state) => state.Value.Span is [(byte)'1', (byte)':', >= (byte)'0' and <= (byte)'9', ..]

@@ -74,8 +74,8 @@ internal sealed class IndexOperator(IndexWorld world, ClientProcess process)
             6 or 7 => DeleteIndexKeysAsync(),
             8 when Random.OneIn(3) => DropIndexAsync(),
             9 => WriteAsync("ExpiringStatePut", Do.PutBytes(grain.StateKey, StoredValue.Of(world.NewOrder().Serialize()), life)),
-            10 when grain.Current.Order?.Customer is { } customer && Random.OneIn(3) =>
-                WriteAsync("ExpiringEntryPut", Do.PutBytes(grain.EntryKey(customer), StoredValue.Of([]), life)),
+            10 when Random.Pick(world.Application.Editions).EntryKey(grain) is { } entry && Random.OneIn(3) =>
+                WriteAsync("ExpiringEntryPut", Do.PutBytes(entry, StoredValue.Of([]), life)),
             11 or 12 when world.Application.HasTransactions => TransactAsync(),
             13 when world.Application.HasUnreadableStates => DamageAsync(grain),
             _ when world.Application.HasLargeStates => PutLargeStateAsync(grain),
@@ -120,22 +120,23 @@ internal sealed class IndexOperator(IndexWorld world, ClientProcess process)
     private Task DeleteIndexKeysAsync()
     {
         world.Note("IndexKeysDeleted");
-        return WriteInAnyOrderAsync(ListIndexKeys().Where(_ => Random.OneIn(3)).Select(static key => Do.Delete(key)));
+        return WriteInAnyOrderAsync(ListKeys(Edition.AllPrefix).Where(_ => Random.OneIn(3)).Select(static key => Do.Delete(key)));
     }
 
     private async Task DropIndexAsync()
     {
         world.Note("IndexDropped");
         var keyspace = world.Keyspace;
+        var index = Random.Pick(world.Application.Editions).Index;
         await WriteInAnyOrderAsync(
             from shard in Enumerable.Range(0, keyspace.ShardCount)
-            let key = KeyspaceShards.FindKeyIn(keyspace, shard, IndexUser.Index.Keys.Progress)
-            select new TrackOperation(Encoding.UTF8.GetBytes(key), TrackerStep.Remove, IndexUser.Index.Tracked));
-        await WriteInAnyOrderAsync(ListIndexKeys().Select(static key => Do.Delete(key)));
+            let key = KeyspaceShards.FindKeyIn(keyspace, shard, index.Keys.Progress)
+            select new TrackOperation(Encoding.UTF8.GetBytes(key), TrackerStep.Remove, index.Tracked));
+        await WriteInAnyOrderAsync(ListKeys(index.Keys.Prefix).Select(static key => Do.Delete(key)));
     }
 
-    private IEnumerable<string> ListIndexKeys() =>
-        world.Ledger.ReadAll().Keys.Where(static key => key.StartsWith(StoredGrain.IndexPrefix, StringComparison.Ordinal));
+    private IEnumerable<string> ListKeys(string prefix) =>
+        world.Ledger.ReadAll().Keys.Where(key => key.StartsWith(prefix, StringComparison.Ordinal));
 
     // A shard with a tracker must reject a transaction that writes a state. The notes only hold up the scans of states.
     private async Task TransactAsync()

@@ -36,6 +36,9 @@ internal sealed record IndexPlan
     /// <summary>How likely a new process is to run the application version without the index.</summary>
     public required double OldVersionShare { get; init; }
 
+    /// <summary>The versions with the index, of which each new process runs any one.</summary>
+    public required Edition[] Editions { get; init; }
+
     /// <summary>The most entries that a shard returns in a page, so that a few grains need several pages.</summary>
     public required int PageEntries { get; init; }
 
@@ -92,11 +95,14 @@ internal sealed record IndexPlan
             MeanWritePause = random.BetweenMilliseconds(50, 400),
             MeanUpkeepPause = random.BetweenMilliseconds(50, random.PickOf(200, 1_000)),
             MeanOperatorPause = random.BetweenMilliseconds(200, 1_500),
+            Editions = random.PickOf<Edition[]>(
+                [Edition.First], [Edition.First], [Edition.First, Edition.OtherSelector], [Edition.First, Edition.OtherInitialValue]),
         };
     }
 
     public override string ToString() =>
         $"{Grains} grains in {FirstShards} shards; upheavals [{string.Join(' ', Upheavals)}]; pages of {PageEntries}; "
+        + $"editions [{string.Join<Edition>(' ', Editions)}]; "
         + $"old version {OldVersionShare}; follower commits {HasFollowerCommits}; transactions {HasTransactions}; "
         + $"large states {HasLargeStates}; unreadable states {HasUnreadableStates}";
 }

@@ -3,7 +3,7 @@ using MultiDc.Simulation.Transactions;
 
 namespace MultiDc.Simulation.Indexes;
 
-/// <summary>One seed: two application versions and an operator work under faults. Afterwards, the index must become exact.</summary>
+/// <summary>One seed: several application versions and an operator work under faults. Afterwards, the index must become exact.</summary>
 internal sealed class IndexRun(IndexWorld world) : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
@@ -82,13 +82,30 @@ internal sealed class IndexRun(IndexWorld world) : IDisposable
         await SettleAsync(tools);
     }
 
-    private void ReportStandstill() => world.Violations.Report(
-        "Progress", world.IsEnding ? world.Ledger.DescribeInexactness() ?? "no query succeeds" : "a split or a restore does not end");
+    private void ReportStandstill()
+    {
+        var inexact = world.Application.Editions.Select(world.Ledger.DescribeInexactness).OfType<string>().FirstOrDefault();
+        world.Violations.Report("Progress", world.IsEnding ? inexact ?? "no query succeeds" : "a split or a restore does not end");
+    }
 
+    // All copies must be exact at once, so no edition may undo the work of another.
     private async Task SettleAsync(IndexOperator tools)
     {
-        var user = new IndexUser(world, Start(0));
-        while (world.Ledger.DescribeInexactness() is not null || !await user.TryQueryAsync())
+        var editions = world.Application.Editions;
+        do
+        {
+            foreach (var edition in editions)
+            {
+                await SettleAsync(tools, edition);
+            }
+        }
+        while (Array.Exists(editions, edition => world.Ledger.DescribeInexactness(edition) is not null));
+    }
+
+    private async Task SettleAsync(IndexOperator tools, Edition edition)
+    {
+        var user = new IndexUser(world, Start(0), edition);
+        while (world.Ledger.DescribeInexactness(edition) is not null || !await user.TryQueryAsync())
         {
             await tools.MendStatesAsync();
             await user.TryUpkeepAsync(mayBeStale: false);
@@ -97,19 +114,25 @@ internal sealed class IndexRun(IndexWorld world) : IDisposable
         }
     }
 
-    // The first datacenter always runs the version with the index.
+    // The first datacenter always runs a version with the index.
     private void StartApplication(int site)
     {
         var process = Start(site);
         var hasIndex = site == 0 || !world.Random.Chance(world.Application.OldVersionShare);
+        var edition = world.Random.Pick(world.Application.Editions);
         var usual = world.Grains.Where((_, at) => at % ShardWorld.Places.Length == site).ToArray();
-        _ = world.WatchAsync(() => new GrainHost(world, process, hasIndex ? IndexUser.Index : null).RunAsync(usual));
+        _ = world.WatchAsync(() => new GrainHost(world, process, hasIndex ? edition : null).RunAsync(usual));
         if (hasIndex)
         {
-            var user = new IndexUser(world, process);
+            var user = new IndexUser(world, process, edition);
             Begin(user.KeepUpAsync);
             Begin(user.KeepAuditingAsync);
             Begin(user.KeepQueryingAsync);
+            if (world.Random.OneIn(3))
+            {
+                // Concurrent queries share their reads of marked states.
+                Begin(user.KeepQueryingAsync);
+            }
         }
 
         world.Events.After(world.Random.Around(IndexPlan.Length), () =>

@@ -5,13 +5,17 @@ using MultiDc.OrleansProviders.Queueing;
 namespace MultiDc.Simulation.Indexes;
 
 /// <summary>Runs the product's upkeep, audit and queries in one process. No worker key is taken, so all processes work at once.</summary>
-internal sealed class IndexUser(IndexWorld world, ClientProcess process)
+internal sealed class IndexUser(IndexWorld world, ClientProcess process, Edition edition)
 {
     private readonly KeyspaceShards shards = new(process.Connect(QueueKind.Queries).Keyspace);
 
-    public static IndexDefinition Index { get; } = new(
-        new(new("shop"), "by-customer.1"), new(new("shop"), GrainType.Create(StoredGrain.Type), "state", Order.Parse),
-        static state => IndexValue.Of(((Order)state).Customer));
+    private IndexDefinition Index => edition.Index;
+
+    private IndexQuery Query => field ??= new(Index, shards, process.Clock, state =>
+    {
+        world.Violations.Report("NoFalseAlarm", $"a query reports that '{state}' has neither its entry nor a mark");
+        return Task.CompletedTask;
+    });
 
     public async Task KeepUpAsync()
     {
@@ -78,7 +82,7 @@ internal sealed class IndexUser(IndexWorld world, ClientProcess process)
         var one = world.Random.Pick(world.Application.Customers);
         if (one is not null && world.Random.OneIn(3))
         {
-            var equal = new QueryCheck(world, $"the query for '{one}'", value => value == one, isDescending: false);
+            var equal = new QueryCheck(world, edition, $"the query for '{one}'", value => value == one, isDescending: false);
             return world.TryAsync("Query", () => FindAsync(QueryRange.Equal(Index.Keys, IndexValue.Of(one)!), equal));
         }
 
@@ -86,7 +90,7 @@ internal sealed class IndexUser(IndexWorld world, ClientProcess process)
         var before = world.Random.OneIn(2) ? world.Random.Pick(world.Application.Customers) : null;
         var isDescending = world.Random.OneIn(2);
         var check = new QueryCheck(
-            world, $"the query from '{from ?? "null"}' before '{before ?? "null"}'{(isDescending ? ", descending" : "")}",
+            world, edition, $"the query from '{from ?? "null"}' before '{before ?? "null"}'{(isDescending ? ", descending" : "")}",
             value => string.CompareOrdinal(value, from) >= 0 && (before is null || string.CompareOrdinal(value, before) < 0), isDescending);
         var range = QueryRange.Between(Index.Keys, IndexValue.Of(from), IndexValue.Of(before), isDescending);
         return world.TryAsync("Query", () => FindAsync(range, check));
@@ -99,7 +103,7 @@ internal sealed class IndexUser(IndexWorld world, ClientProcess process)
         while (cursor is not null)
         {
             world.Note("ContinuedWithCursor");
-            cursor = await ReadPageAsync(range.After(Cursors.Parse(cursor, Index.Keys.AllEntries)), pageSize, check);
+            cursor = await ReadPageAsync(range.After(Cursors.ParseEntry(cursor, Index.Keys)), pageSize, check);
         }
 
         check.End();
@@ -110,7 +114,7 @@ internal sealed class IndexUser(IndexWorld world, ClientProcess process)
     private async Task<string?> ReadPageAsync(QueryRange range, int size, QueryCheck check)
     {
         var count = 0;
-        await foreach (var (read, entry) in new IndexQuery(Index, shards, process.Clock).FindAsync(range, default))
+        await foreach (var (read, entry) in Query.FindAsync(range, default))
         {
             check.Add(read.Tag, (Order)read.State!);
             if (++count == size)

@@ -38,7 +38,7 @@ internal sealed class ShadowShard : IReplicaState
     /// <summary>False for a child before it opens, and for a parent after it retires.</summary>
     public bool OwnsKeys => machine.Split.Phase != ShardPhase.Retired && (group.Ancestors.IsEmpty || machine.Split.OpenedAt > 0);
 
-    public IndexTracker? Tracker => StateRows.DecodeTrackers(rows.Get(StateRows.TrackersKey)).SingleOrDefault();
+    public IndexTracker[] Trackers => [.. StateRows.DecodeTrackers(rows.Get(StateRows.TrackersKey))];
 
     public ShardSize Size => Enumerable.Range(0, rows.Count).Aggregate(default(ShardSize), (sum, at) => sum + StateRows.SizeOf(rows[at]));
 

@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-using System.Text;
 using MultiDc.OrleansProviders.Shared;
 
 namespace MultiDc.Simulation.Indexes;
@@ -15,12 +13,11 @@ internal sealed record GrainVersion(int Moment, ulong Revision, Order? Order)
     public override string ToString() => IsUnreadable ? "unreadable" : Order?.ToString() ?? "absent";
 }
 
-/// <summary>The keys and the history of one grain. It spells the index's keys itself, so that checks are independent.</summary>
+/// <summary>The keys and the history of one grain.</summary>
 internal sealed class StoredGrain(string id)
 {
     public const string Type = "order";
     public const string StatesPrefix = "shop/state/";
-    public const string IndexPrefix = "shop/index/by-customer.1/";
     public const int OrderedBytes = 100;
 
     public string Tag { get; } = ApplicationKeys.TagOf(GrainId.Create(Type, id));
@@ -30,18 +27,9 @@ internal sealed class StoredGrain(string id)
     /// <summary>Another state of the grain, which has no index.</summary>
     public string NotesKey => $"{StatesPrefix}{Tag}/notes";
 
-    public string MarkKey => field ??= $"{IndexPrefix}m/{Tag}";
-
     public List<GrainVersion> History { get; } = [new(0, 0, null)];
 
     public GrainVersion Current => History[^1];
-
-    public string EntryKey(string customer)
-    {
-        var bytes = Encoding.UTF8.GetBytes(customer);
-        var hash = bytes.Length > OrderedBytes ? $"g{Convert.ToHexStringLower(SHA256.HashData(bytes))[..16]}" : "";
-        return $"{IndexPrefix}e/{Convert.ToHexStringLower(bytes, 0, Math.Min(bytes.Length, OrderedBytes))}{hash}/{Tag}";
-    }
 
     /// <summary>The states that were current at some time since a moment.</summary>
     public List<GrainVersion> VersionsSince(int moment) => History[History.FindLastIndex(version => version.Moment <= moment)..];

@@ -10,6 +10,12 @@ internal sealed record IndexDefinition(IndexKeys Keys, StateClass States, Func<o
 {
     public TrackedIndex Tracked { get; } = Keys.Tracking(States.Type, States.Name);
 
+    /// <summary>The name and the version, as the application has declared them.</summary>
+    public string Name => IndexIds.DeclaredOf(Keys.Id);
+
+    /// <summary>True if reading a state may use a clock, a counter or a random number, as an initial value can.</summary>
+    public bool MayVary { get; init; }
+
     /// <summary>The entry that a grain with this state must have. Null if the state is absent, or its value is null.</summary>
     public string? EntryOf(object? state, string tag) => state is not null && Select(state) is { } value ? Keys.Entry(value, tag) : null;
 

@@ -19,6 +19,6 @@ internal sealed record BuildProgress(string Group, ulong Generation, byte[] Afte
 internal sealed record WorkerRecord(Guid Id, string Silo, string? Problem, bool HasUnreadableState = false);
 
 /// <summary>What the daily audit of an index has found. The key expires when the next one is due. This is a stored format.</summary>
-/// <param name="Missing">The states with neither an entry nor a mark, probably because the selector changed without a new version.</param>
+/// <param name="Missing">The states that it has found with neither an entry nor a mark. It stops at the first of them.</param>
 /// <param name="Obsolete">The entries that no longer matched their state.</param>
 internal sealed record AuditRecord(long Missing, long Obsolete);

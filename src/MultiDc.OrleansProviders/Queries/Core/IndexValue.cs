@@ -44,15 +44,18 @@ internal sealed class IndexValue
     /// <summary>Null is not indexed.</summary>
     public static IndexValue? Of(object? value) => value is null ? null : new(Encode(value));
 
+    public static bool AreEqual(IndexValue? one, IndexValue? other) => one is null ? other is null : other?.CompareTo(one) == 0;
+
     public int CompareTo(IndexValue other) => bytes.AsSpan().SequenceCompareTo(other.bytes);
 
+    // Each type compares as its own operators do, so the kind of a DateTime is ignored.
     private static byte[] Encode(object value) => value switch
     {
         string text => EncodeText(text),
         bool flag => [flag ? (byte)1 : (byte)0],
         decimal number => EncodeDecimal(number),
         Guid id => id.ToByteArray(bigEndian: true),
-        DateTime time => EncodeInteger(Shared.StoredValue.Utc(time).Ticks),
+        DateTime time => EncodeInteger(time.Ticks),
         DateTimeOffset time => EncodeInteger(time.UtcTicks),
         DateOnly date => EncodeInteger(date.DayNumber),
         TimeOnly time => EncodeInteger(time.Ticks),
@@ -61,7 +64,7 @@ internal sealed class IndexValue
         _ => EncodeInteger(Convert.ToInt64(value, CultureInfo.InvariantCulture)),
     };
 
-    // All sizes have the same form, so that a property can be widened without a new version of the index.
+    // All sizes have the same form, so that a property can be widened.
     private static byte[] EncodeInteger(Int128 number)
     {
         var encoded = new byte[1 + sizeof(ulong)];

@@ -9,6 +9,8 @@ namespace MultiDc.OrleansProviders.Queries.Core;
 /// <param name="IsDescending">True if the greatest entries come first.</param>
 internal sealed record QueryRange(KeyInterval? Entries, Func<IndexValue, bool> Matches, bool IsDescending)
 {
+    public static QueryRange Empty { get; } = new(null, static _ => false, IsDescending: false);
+
     public static QueryRange Equal(IndexKeys keys, IndexValue value) =>
         new(KeyInterval.OfPrefix($"{keys.AllEntries}{value.Text}/"), other => other.CompareTo(value) == 0, IsDescending: false);
 
@@ -17,7 +19,7 @@ internal sealed record QueryRange(KeyInterval? Entries, Func<IndexValue, bool> M
     {
         if (from is not null && before is not null && from.CompareTo(before) >= 0)
         {
-            return new(null, static _ => false, isDescending);
+            return Empty;
         }
 
         // In a key, the slash after a value sorts before every digit, and "h" after every digit and hash.

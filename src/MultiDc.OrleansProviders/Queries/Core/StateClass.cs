@@ -13,6 +13,9 @@ internal sealed record StateClass(ApplicationKeys Application, GrainType Type, s
 
     public string Prefix { get; } = Application.StatesOf(Type);
 
+    /// <summary>True if the class has further states. A scan of values would transfer those too.</summary>
+    public bool HasSiblings { get; init; }
+
     public string KeyOf(string tag) => $"{Application.AllStates}{tag[..^1]}{suffix}";
 
     /// <summary>The grain's tag, if a key under <see cref="Prefix"/> is this state. Otherwise null.</summary>

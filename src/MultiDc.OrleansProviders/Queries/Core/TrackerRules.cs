@@ -7,7 +7,7 @@ namespace MultiDc.OrleansProviders.Queries.Core;
 internal static class TrackerRules
 {
     /// <summary>A query reads every marked state, so it waits while an index has more marks.</summary>
-    public const int MaxMarks = 1000;
+    public const int MaxMarks = 5000;
 
     /// <summary>Null if the shard has no tracker for the index, or tracks another state under its name.</summary>
     public static IndexTracker? Find(ShardPage page, TrackedIndex index) => page.Trackers.FirstOrDefault(tracker => tracker.Index == index);

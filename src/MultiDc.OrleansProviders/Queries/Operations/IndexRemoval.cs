@@ -15,13 +15,14 @@ internal sealed class IndexRemoval(MultiDcKeyspace keyspace, GrainInspector insp
     /// <summary>A drop cannot be undone without a rebuild, so it waits longer for a worker than a report does.</summary>
     public static readonly TimeSpan RequiredAbsence = 2 * IndexObservation.LongestHandover;
 
-    /// <summary>Observes the index until a silo maintains it, or none has for long enough. Null if there is no such index.</summary>
-    public async Task<IndexStatus?> ObserveAsync(CancellationToken cancellationToken)
+    /// <summary>Observes some indexes until a silo maintains each of them, or none has for long enough.</summary>
+    public static async Task<List<IndexStatus>> ObserveAsync(
+        GrainInspector inspector, Func<string, bool> isWanted, CancellationToken cancellationToken)
     {
         var observed = await inspector.ObserveIndexesAsync(
-            one => one.Status.Id != keys.Id || one.Status.Worker is not null || one.WithoutWorker >= RequiredAbsence,
+            one => !isWanted(one.Status.Id) || one.Status.Worker is not null || one.WithoutWorker >= RequiredAbsence,
             cancellationToken).ConfigureAwait(false);
-        return observed.Find(one => one.Status.Id == keys.Id)?.Status;
+        return [.. observed.Select(static one => one.Status).Where(status => isWanted(status.Id))];
     }
 
     /// <summary>Removes the trackers and then the keys. In the other order, writes would leave new marks.</summary>
@@ -39,6 +40,7 @@ internal sealed class IndexRemoval(MultiDcKeyspace keyspace, GrainInspector insp
 
         var deleted = await keyspace.DeleteRangeAsync(KeyInterval.OfPrefix(keys.Prefix), cancellationToken).ConfigureAwait(false);
         await keyspace.WriteAsync(Do.Delete(keys.Audit), cancellationToken).ConfigureAwait(false);
+        await keyspace.DeleteRangeAsync(KeyInterval.OfPrefix(keys.AllAuditsOfBuilds), cancellationToken).ConfigureAwait(false);
         if (await RequireNoWorkerAsync(cancellationToken).ConfigureAwait(false) is { } restored)
         {
             await keyspace.TryDeleteAsync(keys.Worker, restored.ModifyRevision, cancellationToken).ConfigureAwait(false);

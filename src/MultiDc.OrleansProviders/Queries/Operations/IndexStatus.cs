@@ -24,8 +24,8 @@ internal enum IndexState
     Leftover,
 }
 
-/// <summary>One version of an index, as the shards described it at one time.</summary>
-/// <param name="Id">The name and the version.</param>
+/// <summary>One copy of an index, as the shards described it at one time.</summary>
+/// <param name="Id">The name, the version and the fingerprint.</param>
 /// <param name="Shards">The number of shards in its keyspace.</param>
 internal sealed record IndexStatus(string Id, int Shards)
 {

@@ -1,10 +1,10 @@
-using System.Globalization;
 using System.Text;
 using MultiDc.Client;
 using MultiDc.Grains;
 using MultiDc.OrleansProviders.Queries.Core;
 using MultiDc.OrleansProviders.Shared;
 using MultiDc.Ring;
+using static MultiDc.OrleansProviders.Queries.Core.IndexIds;
 
 namespace MultiDc.OrleansProviders.Queries.Operations;
 
@@ -25,10 +25,6 @@ internal sealed class ShardIndexes(ApplicationKeys application, KeyspaceDescript
 
     /// <summary>The trackers by the IDs of their indexes.</summary>
     public IReadOnlyDictionary<string, IndexTracker> Trackers => trackers;
-
-    /// <summary>True for NAME.VERSION, exactly as it appears in keys.</summary>
-    public static bool IsId(string id) => id.Split('.') is [var name, var text] && IndexKeys.IsName(name)
-        && int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var version) && IndexKeys.IdOf(name, version) == id;
 
     public async Task ReadAsync(IInspectedKeyspace source, CancellationToken cancellationToken)
     {

@@ -9,10 +9,11 @@ namespace MultiDc.OrleansProviders.Queries.Runtime;
 /// One attempt to list the entries of a range in order, including those that marked grains should have. A grain that had no mark when its
 /// shard was asked had its entry then, and keeps it while its value stays the same.
 /// </summary>
-internal sealed class EntryMerge(IndexDefinition index, KeyspaceShards shards, StateReader states, QueryRange range)
+internal sealed class EntryMerge(IndexDefinition index, KeyspaceShards shards, MarkedStates states, QueryRange range)
 {
     private const int FirstPageEntries = 32;
-    private const int MarksOfPage = 128;
+    private const int MarksOfPage = 1000;
+    private const int MarksOfProbe = 32;
 
     // For the pages of all shards together.
     private const int MaxEntriesInMemory = 32 * 1024;
@@ -26,15 +27,21 @@ internal sealed class EntryMerge(IndexDefinition index, KeyspaceShards shards, S
     public string? NotReady { get; private set; }
 
     /// <summary>Reads the marks and the first entries of all shards.</summary>
-    /// <param name="readsStates">False to learn only <see cref="NotReady"/>.</param>
-    /// <param name="cancellationToken">Ends the reads.</param>
-    public async Task OpenAsync(bool readsStates, CancellationToken cancellationToken)
+    /// <exception cref="OrleansException">A marked state cannot be indexed.</exception>
+    public async Task OpenAsync(CancellationToken cancellationToken)
     {
         var keyspace = await shards.DescribeAsync(cancellationToken).ConfigureAwait(false);
         var opened = await Task.WhenAll(
             Enumerable.Range(0, keyspace.ShardCount).Select(shard => OpenShardAsync(keyspace, shard, cancellationToken)))
             .ConfigureAwait(false);
-        if (NotReady is not null || !readsStates)
+        var marks = opened.SelectMany(static shard => shard.Marks);
+        if (markCount > TrackerRules.MaxMarks)
+        {
+            // If the marks stay because their states cannot be indexed, waiting does not help.
+            await states.ReadAsync([.. marks.Take(MarksOfProbe)], cancellationToken).ConfigureAwait(false);
+        }
+
+        if (NotReady is not null)
         {
             return;
         }
@@ -44,7 +51,7 @@ internal sealed class EntryMerge(IndexDefinition index, KeyspaceShards shards, S
             Enqueue(shard.Entries);
         }
 
-        var marked = await FindEntriesAsync(opened.SelectMany(static shard => shard.MarkedTags), cancellationToken).ConfigureAwait(false);
+        var marked = await FindEntriesAsync([.. marks], cancellationToken).ConfigureAwait(false);
         marked.Sort(range.Compare);
         Enqueue(new(new(marked)));
     }
@@ -85,7 +92,7 @@ internal sealed class EntryMerge(IndexDefinition index, KeyspaceShards shards, S
         var marking = ReadMarksAsync(new(keyspace, shard, KeyInterval.OfPrefix(index.Keys.AllMarks), MarksOfPage), cancellationToken);
         if (range.Entries is not { } keys)
         {
-            return new([.. (await marking.ConfigureAwait(false)).Tags], new([]));
+            return new((await marking.ConfigureAwait(false)).All, new([]));
         }
 
         var request = new ShardPageRequest(keyspace, shard, keys, FirstPageEntries) { Backwards = range.IsDescending };
@@ -99,12 +106,12 @@ internal sealed class EntryMerge(IndexDefinition index, KeyspaceShards shards, S
         }
 
         Check(page, marks.Last);
-        return new(marks.Tags, SourceOf(request, page, marks.Last));
+        return new(marks.All, SourceOf(request, page, marks.Last));
     }
 
     private async Task<Marks> ReadMarksAsync(ShardPageRequest request, CancellationToken cancellationToken)
     {
-        List<string> tags = [];
+        List<Mark> marks = [];
         ShardPage? previous = null;
         await foreach (var page in shards.ReadAllAsync(request, cancellationToken).ConfigureAwait(false))
         {
@@ -115,15 +122,18 @@ internal sealed class EntryMerge(IndexDefinition index, KeyspaceShards shards, S
                 NotReady ??= $"more than {TrackerRules.MaxMarks} states were written without it, and have not been indexed yet";
             }
 
+            marks.AddRange(
+                from mark in page.Entries
+                let tag = index.TagOf(mark.Key.Span)
+                where tag is not null
+                select new Mark(tag, mark.ModifyRevision.Value));
             if (NotReady is not null)
             {
                 break;
             }
-
-            tags.AddRange(page.Entries.Select(mark => index.TagOf(mark.Key.Span)).OfType<string>());
         }
 
-        return new(tags, previous!);
+        return new(marks, previous!);
     }
 
     private void Check(ShardPage page, ShardPage first)
@@ -134,22 +144,14 @@ internal sealed class EntryMerge(IndexDefinition index, KeyspaceShards shards, S
         }
     }
 
-    private async Task<List<byte[]>> FindEntriesAsync(IEnumerable<string> tags, CancellationToken cancellationToken)
+    private async Task<List<byte[]>> FindEntriesAsync(Mark[] marks, CancellationToken cancellationToken)
     {
         List<byte[]> entries = [];
-        foreach (var some in tags.Chunk(IndexQuery.MostStatesAtOnce))
+        foreach (var read in await states.ReadAsync(marks, cancellationToken).ConfigureAwait(false))
         {
-            await foreach (var read in states.ReadAsync(some, cancellationToken).ConfigureAwait(false))
+            if (read.Value is { } value && index.Keys.Entry(value, read.Tag) is var entry && range.Has(entry))
             {
-                if (read.Failure is { } failure)
-                {
-                    throw failure;
-                }
-
-                if (read.Value is { } value && index.Keys.Entry(value, read.Tag) is var entry && range.Has(entry))
-                {
-                    entries.Add(Encoding.UTF8.GetBytes(entry));
-                }
+                entries.Add(Encoding.UTF8.GetBytes(entry));
             }
         }
 
@@ -179,7 +181,7 @@ internal sealed class EntryMerge(IndexDefinition index, KeyspaceShards shards, S
     /// <summary>Entries in order, and the request for the following ones.</summary>
     private sealed record Source(Queue<byte[]> Keys, ShardPageRequest? Request = null, ShardPage? First = null);
 
-    private sealed record Marks(List<string> Tags, ShardPage Last);
+    private sealed record Marks(List<Mark> All, ShardPage Last);
 
-    private sealed record OpenedShard(List<string> MarkedTags, Source Entries);
+    private sealed record OpenedShard(List<Mark> Marks, Source Entries);
 }

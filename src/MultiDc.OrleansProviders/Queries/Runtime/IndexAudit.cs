@@ -6,15 +6,34 @@ using MultiDc.Ring;
 
 namespace MultiDc.OrleansProviders.Queries.Runtime;
 
-/// <summary>Compares a whole index with its states. It deletes obsolete entries, and adds and counts the missing ones.</summary>
+/// <summary>
+/// Compares an index with its states, and deletes obsolete entries. It stops at the first missing entries, because the entries that look
+/// obsolete may then be those that another silo needs.
+/// </summary>
 internal sealed class IndexAudit(IndexDefinition index, KeyspaceShards shards)
 {
     private const int KeysOfPage = 64;
+    private const int KeysOfSample = 16;
 
     private readonly StateReader states = new(shards.Keyspace, index.States, index.Select);
+    private readonly EntryCheck check = new(index, shards);
 
     private Position? position;
-    private AuditRecord found = new(0, 0);
+    private long obsolete;
+
+    /// <summary>The key of a state that has neither its entry nor a mark. Null unless the audit has found one.</summary>
+    public string? Missing { get; private set; }
+
+    /// <summary>Checks only the first few states of each shard, and sets <see cref="Missing"/>.</summary>
+    public async Task SampleAsync(CancellationToken cancellationToken)
+    {
+        var keyspace = await shards.DescribeAsync(cancellationToken).ConfigureAwait(false);
+        await Task.WhenAll(Enumerable.Range(0, keyspace.ShardCount).Select(async shard =>
+        {
+            var page = await shards.ReadAsync(states.PagesOf(keyspace, shard, KeysOfSample), cancellationToken).ConfigureAwait(false);
+            await CountMissingAsync(page, cancellationToken).ConfigureAwait(false);
+        })).ConfigureAwait(false);
+    }
 
     /// <summary>Null if the index is not complete.</summary>
     /// <exception cref="MultiDcException">A request has failed. The next call continues there.</exception>
@@ -26,55 +45,62 @@ internal sealed class IndexAudit(IndexDefinition index, KeyspaceShards shards)
             position = new(keyspace.Group, 0);
         }
 
-        while (position.Shard < keyspace.ShardCount)
+        for (; position.Shard < keyspace.ShardCount; position = new(keyspace.Group, position.Shard + 1))
         {
-            if (!await AuditShardAsync(keyspace, position, cancellationToken).ConfigureAwait(false))
+            var entries = new ShardPageRequest(keyspace, position.Shard, KeyInterval.OfPrefix(index.Keys.AllEntries), KeysOfPage);
+            position.First ??= await shards.ReadAsync(entries with { Limit = 1 }, cancellationToken).ConfigureAwait(false);
+            if (!TrackerRules.IsUsable(position.First, index.Tracked, position.First))
             {
                 position = new(keyspace.Group, position.Shard);
                 return null;
             }
 
-            position = new(keyspace.Group, position.Shard + 1);
+            if (await FindMissingAsync(keyspace, position, cancellationToken).ConfigureAwait(false) is > 0 and var missing)
+            {
+                return new(missing, obsolete);
+            }
+
+            await foreach (var page in shards.ReadAllAsync(entries with { LastKey = position.LastEntry }, cancellationToken)
+                .ConfigureAwait(false))
+            {
+                obsolete += await DeleteObsoleteAsync(page.Entries, cancellationToken).ConfigureAwait(false);
+                position.LastEntry = LastKeyOf(page) ?? position.LastEntry;
+            }
         }
 
-        return found;
-    }
-
-    private async Task<bool> AuditShardAsync(KeyspaceDescriptor keyspace, Position at, CancellationToken cancellationToken)
-    {
-        var entries = new ShardPageRequest(keyspace, at.Shard, KeyInterval.OfPrefix(index.Keys.AllEntries), KeysOfPage);
-        var first = at.First ??= await shards.ReadAsync(entries with { Limit = 1 }, cancellationToken).ConfigureAwait(false);
-        if (!TrackerRules.IsUsable(first, index.Tracked, first))
-        {
-            return false;
-        }
-
-        await foreach (var page in shards.ReadAllAsync(entries with { LastKey = at.LastEntry }, cancellationToken).ConfigureAwait(false))
-        {
-            var obsolete = await DeleteObsoleteAsync(page.Entries, cancellationToken).ConfigureAwait(false);
-            found = found with { Obsolete = found.Obsolete + obsolete };
-            at.LastEntry = LastKeyOf(page) ?? at.LastEntry;
-        }
-
-        var stored = entries with { Keys = KeyInterval.OfPrefix(index.States.Prefix), LastKey = at.LastState };
-        await foreach (var page in shards.ReadAllAsync(stored, cancellationToken).ConfigureAwait(false))
-        {
-            at.Missing += await AddMissingAsync(page.Entries, cancellationToken).ConfigureAwait(false);
-            at.LastState = LastKeyOf(page) ?? at.LastState;
-        }
-
-        // After a reset, a missing entry says nothing about the selector.
-        var last = await shards.ReadAsync(entries with { Limit = 1 }, cancellationToken).ConfigureAwait(false);
-        if (!TrackerRules.IsUsable(last, index.Tracked, first))
-        {
-            return false;
-        }
-
-        found = found with { Missing = found.Missing + at.Missing };
-        return true;
+        return new(0, obsolete);
     }
 
     private static byte[]? LastKeyOf(ShardPage page) => page.Entries is [.., var last] ? last.Key.ToArray() : null;
+
+    private async Task<int> FindMissingAsync(KeyspaceDescriptor keyspace, Position at, CancellationToken cancellationToken)
+    {
+        var request = states.PagesOf(keyspace, at.Shard, KeysOfPage) with { LastKey = at.LastState };
+        await foreach (var page in shards.ReadAllAsync(request, cancellationToken).ConfigureAwait(false))
+        {
+            if (await CountMissingAsync(page, cancellationToken).ConfigureAwait(false) is > 0 and var missing)
+            {
+                return missing;
+            }
+
+            at.LastState = LastKeyOf(page) ?? at.LastState;
+        }
+
+        return 0;
+    }
+
+    private async Task<int> CountMissingAsync(ShardPage page, CancellationToken cancellationToken)
+    {
+        var reads = await states.ReadPageAsync(page.Entries, cancellationToken).Select(static read => read with { State = null })
+            .ToListAsync(cancellationToken).ConfigureAwait(false);
+        var missing = await check.FindMissingAsync(reads, cancellationToken).ConfigureAwait(false);
+        if (missing is [var first, ..])
+        {
+            Missing = first;
+        }
+
+        return missing.Length;
+    }
 
     private async Task<int> DeleteObsoleteAsync(IReadOnlyList<KeyValueEntry> page, CancellationToken cancellationToken)
     {
@@ -97,34 +123,6 @@ internal sealed class IndexAudit(IndexDefinition index, KeyspaceShards shards)
         return results.Count(static isDeleted => isDeleted);
     }
 
-    private async Task<int> AddMissingAsync(IReadOnlyList<KeyValueEntry> page, CancellationToken cancellationToken)
-    {
-        List<ReadState> indexed = [];
-        foreach (var entry in page)
-        {
-            if (index.States.TagOf(entry) is { } tag
-                && await states.DecodeAsync(tag, entry, cancellationToken).ConfigureAwait(false) is { Value: not null } read)
-            {
-                indexed.Add(read with { State = null });
-            }
-        }
-
-        var results = await Task.WhenAll(indexed.Select(read => AddIfMissingAsync(read, cancellationToken))).ConfigureAwait(false);
-        return results.Count(static wasMissing => wasMissing);
-    }
-
-    private async Task<bool> AddIfMissingAsync(ReadState read, CancellationToken cancellationToken)
-    {
-        var entry = index.Keys.Entry(read.Value!, read.Tag);
-        if (await shards.Keyspace.GetEntryAsync(entry, cancellationToken).ConfigureAwait(false) is not null)
-        {
-            return false;
-        }
-
-        Compare[] isMissing = [read.IsUnchanged, When.Absent(entry), When.Absent(index.Keys.Mark(read.Tag))];
-        return await TryAsync(index.Maintain(isMissing, [IndexWrites.Put(entry)]), cancellationToken).ConfigureAwait(false);
-    }
-
     private async Task<bool> TryAsync(BatchOperation batch, CancellationToken cancellationToken) =>
         await shards.Keyspace.WriteAsync(batch, cancellationToken).ConfigureAwait(false) is AppliedBatch { Succeeded: true };
 
@@ -136,7 +134,5 @@ internal sealed class IndexAudit(IndexDefinition index, KeyspaceShards shards)
         public byte[]? LastEntry { get; set; }
 
         public byte[]? LastState { get; set; }
-
-        public long Missing { get; set; }
     }
 }

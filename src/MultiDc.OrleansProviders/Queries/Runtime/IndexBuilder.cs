@@ -15,11 +15,21 @@ internal sealed class IndexBuilder(IndexDefinition index, KeyspaceShards shards,
 {
     private const int KeysOfPage = 1000;
 
-    private readonly StateReader states = new(shards.Keyspace, index.States, index.Select);
+    private readonly StateReader states = new(shards.Keyspace, index.States, index.Select) { ReadsTwice = true };
     private readonly string progressKey = KeyspaceShards.FindKeyIn(keyspace, shard, index.Keys.Progress);
 
     // After a split, a batch could span shards. It is then rejected because the shard is gone, and not as a lasting mistake.
     private readonly MultiDcKeyspace ownShards = shards.Keyspace.Client.WritingOnlyTo(keyspace).Keyspace(keyspace.Name);
+
+    /// <summary>Makes the index incomplete in all shards, by a write that does not maintain it. The next build deletes that key.</summary>
+    /// <exception cref="MultiDcException">A request has failed.</exception>
+    public static async Task ResetAsync(IndexDefinition index, KeyspaceShards shards)
+    {
+        var keyspace = await shards.DescribeAsync(CancellationToken.None).ConfigureAwait(false);
+        var keys = Enumerable.Range(0, keyspace.ShardCount).Select(shard => KeyspaceShards.FindKeyIn(keyspace, shard, index.Keys.Progress));
+        await Task.WhenAll(keys.Select(key => shards.Keyspace.WriteAsync(IndexWrites.Put(key), CancellationToken.None)))
+            .ConfigureAwait(false);
+    }
 
     /// <summary>Ends when the tracker is complete, or has been reset meanwhile.</summary>
     /// <exception cref="MultiDcException">A request has failed. A later call continues the build.</exception>
@@ -69,20 +79,14 @@ internal sealed class IndexBuilder(IndexDefinition index, KeyspaceShards shards,
     private async Task IndexStatesAsync(BuildProgress? progress, Revision generation, CancellationToken cancellationToken)
     {
         var count = progress?.States ?? 0;
-        var request = new ShardPageRequest(keyspace, shard, KeyInterval.OfPrefix(index.States.Prefix), KeysOfPage)
-        {
-            LastKey = progress?.After,
-        };
+        var request = states.PagesOf(keyspace, shard, KeysOfPage) with { LastKey = progress?.After };
         await foreach (var page in shards.ReadAllAsync(request, cancellationToken).ConfigureAwait(false))
         {
             List<WriteOperation> puts = [];
-            foreach (var entry in page.Entries)
+            await foreach (var read in states.ReadPageAsync(page.Entries, cancellationToken).ConfigureAwait(false))
             {
-                if (index.States.TagOf(entry) is { } tag)
-                {
-                    count++;
-                    puts.AddRange(PutsFor(await states.DecodeAsync(tag, entry, cancellationToken).ConfigureAwait(false)));
-                }
+                count++;
+                puts.AddRange(PutsFor(read));
             }
 
             await Task.WhenAll(puts.Chunk(BatchOperation.MaxOperations).Select(some => WriteAsync(some, cancellationToken)))

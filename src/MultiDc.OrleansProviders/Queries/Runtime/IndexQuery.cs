@@ -10,19 +10,24 @@ namespace MultiDc.OrleansProviders.Queries.Runtime;
 internal sealed record IndexMatch(ReadState Read, string Entry);
 
 /// <summary>Finds the states in a range of an index. Entries are only candidates, so each is checked against its state.</summary>
-internal sealed class IndexQuery(IndexDefinition index, KeyspaceShards shards, TimeProvider time)
+/// <param name="index">The index.</param>
+/// <param name="shards">Its keyspace.</param>
+/// <param name="time">The clock.</param>
+/// <param name="onMissing">Gets the key of a state that has neither its entry nor a mark. The query then fails.</param>
+internal sealed class IndexQuery(IndexDefinition index, KeyspaceShards shards, TimeProvider time, Func<string, Task> onMissing)
 {
-    public const int MostStatesAtOnce = 128;
-
+    private const int MostStatesAtOnce = 128;
     private const int FirstStatesAtOnce = 32;
 
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
 
-    private readonly StateReader states = new(shards.Keyspace, index.States, index.Select);
+    private readonly MarkedStates marked = new(new(shards.Keyspace, index.States, index.Select) { ReadsTwice = true });
+    private readonly EntryCheck check = new(index, shards);
 
     public async IAsyncEnumerable<IndexMatch> FindAsync(QueryRange range, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
+        var states = new StateReader(shards.Keyspace, index.States, index.Select);
         await using var entries = ListEntriesAsync(range, cancellationToken).GetAsyncEnumerator(cancellationToken);
         var hasMore = true;
         for (var wanted = FirstStatesAtOnce; hasMore; wanted = Math.Min(2 * wanted, MostStatesAtOnce))
@@ -39,6 +44,7 @@ internal sealed class IndexQuery(IndexDefinition index, KeyspaceShards shards, T
             }
 
             var at = 0;
+            List<ReadState> moved = [];
             await foreach (var read in states.ReadAsync(tags, cancellationToken).ConfigureAwait(false))
             {
                 var entry = candidates[at++];
@@ -51,31 +57,41 @@ internal sealed class IndexQuery(IndexDefinition index, KeyspaceShards shards, T
                 {
                     yield return new(read, entry);
                 }
+                else if (read.Value is { } other && index.Keys.Entry(other, read.Tag) != entry)
+                {
+                    moved.Add(read with { State = null });
+                }
             }
+
+            await RequireEntriesAsync(moved, cancellationToken).ConfigureAwait(false);
         }
     }
 
-    /// <summary>Waits without a time limit, also while MultiDc is unavailable or the keyspace does not exist yet.</summary>
-    public async Task WaitUntilReadyAsync(CancellationToken cancellationToken)
-    {
-        var pauses = new Backoff(FirstPause, LongestPause);
-        while (!await IsReadyAsync(cancellationToken).ConfigureAwait(false))
-        {
-            await Task.Delay(pauses.Next(), time, cancellationToken).ConfigureAwait(false);
-        }
-    }
+    /// <summary>Waits and fails as a query does, but reads no entries.</summary>
+    public async Task RequireReadyAsync(CancellationToken cancellationToken) =>
+        await ListEntriesAsync(QueryRange.Empty, cancellationToken).CountAsync(cancellationToken).ConfigureAwait(false);
 
-    private async Task<bool> IsReadyAsync(CancellationToken cancellationToken)
+    // An entry with a former value is harmless only if the state also has the entry of its present value, or a mark.
+    private async Task RequireEntriesAsync(List<ReadState> moved, CancellationToken cancellationToken)
     {
-        var merge = new EntryMerge(index, shards, states, new(null, static _ => false, IsDescending: false));
+        string[] missing;
         try
         {
-            await merge.OpenAsync(readsStates: false, cancellationToken).ConfigureAwait(false);
-            return merge.NotReady is null;
+            missing = await check.FindMissingAsync(moved, cancellationToken).ConfigureAwait(false);
         }
-        catch (MultiDcRejectedException refusal) when (refusal.IsTransient || refusal.Reason == RejectionReason.UnknownKeyspace)
+        catch (MultiDcRejectedException refusal) when (refusal.Reason == RejectionReason.UnknownKeyspace)
         {
-            return false;
+            // A split has replaced the shards. This throws again if the keyspace is gone.
+            missing = await check.FindMissingAsync(moved, cancellationToken).ConfigureAwait(false);
+        }
+
+        if (missing is [var state, ..])
+        {
+            await onMissing(state).ConfigureAwait(false);
+            throw new MultiDcRejectedException(
+                RejectionReason.NotReady,
+                $"The index '{index.Name}' lacks the entry that this silo computes for the state '{state}', and is being built again. "
+                + "Retry later, and make sure that the indexed value depends only on the stored state.");
         }
     }
 
@@ -87,7 +103,7 @@ internal sealed class IndexQuery(IndexDefinition index, KeyspaceShards shards, T
         long? waitingSince = null;
         while (true)
         {
-            var merge = new EntryMerge(index, shards, states, last is null ? range : range.After(last));
+            var merge = new EntryMerge(index, shards, marked, last is null ? range : range.After(last));
             var step = await TryAsync(merge, isFirst: true, cancellationToken).ConfigureAwait(false);
             while (step.Entry is not null)
             {
@@ -106,7 +122,7 @@ internal sealed class IndexQuery(IndexDefinition index, KeyspaceShards shards, T
             {
                 throw new MultiDcRejectedException(
                     RejectionReason.NotReady,
-                    $"The index '{index.Keys.Id}' is not ready: {step.NotReady}. Retry later, or call WaitForIndexAsync. "
+                    $"The index '{index.Name}' is not ready: {step.NotReady}. Retry later, or call WaitForIndexAsync. "
                     + "Run 'multidc grains indexes' to see its progress.");
             }
 
@@ -120,7 +136,7 @@ internal sealed class IndexQuery(IndexDefinition index, KeyspaceShards shards, T
         {
             if (isFirst)
             {
-                await merge.OpenAsync(readsStates: true, cancellationToken).ConfigureAwait(false);
+                await merge.OpenAsync(cancellationToken).ConfigureAwait(false);
             }
 
             var entry = await merge.TakeAsync(cancellationToken).ConfigureAwait(false);

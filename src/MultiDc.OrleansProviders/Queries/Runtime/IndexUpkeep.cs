@@ -13,10 +13,13 @@ internal readonly record struct UpkeepResult(bool HasWorked, string? Unreadable)
 /// <summary>Builds an index where it is incomplete, and replaces its marks with entries.</summary>
 internal sealed class IndexUpkeep(IndexDefinition index, KeyspaceShards shards)
 {
-    private const int ShardsAtOnce = 4;
-    private const int MarksOfPage = 128;
+    private const int BuildsAtOnce = 4;
 
-    private readonly StateReader states = new(shards.Keyspace, index.States, index.Select);
+    // A repair takes three round trips, during which writers without the index leave further marks.
+    private const int RepairsAtOnce = 16;
+    private const int MarksOfPage = 512;
+
+    private readonly StateReader states = new(shards.Keyspace, index.States, index.Select) { ReadsTwice = true };
 
     /// <param name="mayBeStale">True to look for work in the nearest replicas, which does not wake idle shards.</param>
     /// <param name="cancellationToken">Ends the pass.</param>
@@ -29,31 +32,48 @@ internal sealed class IndexUpkeep(IndexDefinition index, KeyspaceShards shards)
             throw new MultiDcRejectedException(RejectionReason.InvalidArgument, DescribeWrongKeyspace(index, keyspace));
         }
 
-        var results = new UpkeepResult[keyspace.ShardCount];
-        var nextShard = -1;
-        await Task.WhenAll(Enumerable.Range(0, ShardsAtOnce).Select(async _ =>
-        {
-            while (Interlocked.Increment(ref nextShard) is var shard && shard < results.Length)
-            {
-                results[shard] = await RunAsync(keyspace, shard, mayBeStale, cancellationToken).ConfigureAwait(false);
-            }
-        })).ConfigureAwait(false);
-        var unreadable = Array.Find(results, static one => one.Unreadable is not null).Unreadable;
-        return new(Array.Exists(results, static one => one.HasWorked), unreadable);
+        var results = new UpkeepResult?[keyspace.ShardCount];
+        Array.Fill(results, default(UpkeepResult));
+        int[] all = [.. Enumerable.Range(0, keyspace.ShardCount)];
+        var repairs = ForEachAsync(all, RepairsAtOnce, async shard =>
+            results[shard] = await RepairAsync(keyspace, shard, mayBeStale, cancellationToken).ConfigureAwait(false));
+
+        // A shard that fails must not keep the others from being built.
+        await repairs.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var builds = ForEachAsync(
+            Array.FindAll(all, shard => results[shard] is null), BuildsAtOnce,
+            shard => new IndexBuilder(index, shards, keyspace, shard).BuildAsync(cancellationToken));
+        await Task.WhenAll(repairs, builds).ConfigureAwait(false);
+        var unreadable = Array.Find(results, static one => one?.Unreadable is not null)?.Unreadable;
+        return new(Array.Exists(results, static one => one is not { HasWorked: false }), unreadable);
     }
 
     public static string DescribeWrongKeyspace(IndexDefinition index, KeyspaceDescriptor keyspace) =>
         $"The index '{index.Keys.Id}' needs a keyspace whose keys are distributed by hash, but '{keyspace.Name}' has "
         + $"{(keyspace.HasRegisters ? "registers" : "ranges of keys")}. Store the state in another keyspace, or remove the index.";
 
-    private async Task<UpkeepResult> RunAsync(KeyspaceDescriptor keyspace, int shard, bool mayBeStale, CancellationToken cancellationToken)
+    // Unlike Parallel.ForEachAsync, it continues with the other shards when one fails.
+    private static Task ForEachAsync(int[] shards, int atOnce, Func<int, Task> work)
+    {
+        var next = -1;
+        return Task.WhenAll(Enumerable.Range(0, atOnce).Select(async _ =>
+        {
+            while (Interlocked.Increment(ref next) is var at && at < shards.Length)
+            {
+                await work(shards[at]).ConfigureAwait(false);
+            }
+        }));
+    }
+
+    // Null if the shard needs a build.
+    private async Task<UpkeepResult?> RepairAsync(
+        KeyspaceDescriptor keyspace, int shard, bool mayBeStale, CancellationToken cancellationToken)
     {
         var marks = new ShardPageRequest(keyspace, shard, KeyInterval.OfPrefix(index.Keys.AllMarks), MarksOfPage);
         var seen = await shards.ReadAsync(marks with { Limit = 1, MayBeStale = mayBeStale }, cancellationToken).ConfigureAwait(false);
         if (TrackerRules.Find(seen, index.Tracked) is not { IsComplete: true })
         {
-            await new IndexBuilder(index, shards, keyspace, shard).BuildAsync(cancellationToken).ConfigureAwait(false);
-            return new(HasWorked: true, null);
+            return null;
         }
 
         var result = default(UpkeepResult);

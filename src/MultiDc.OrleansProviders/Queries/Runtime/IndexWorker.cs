@@ -1,12 +1,13 @@
 using Microsoft.Extensions.Logging;
 using MultiDc.Client;
 using MultiDc.OrleansProviders.Queries.Core;
+using MultiDc.OrleansProviders.Queries.Operations;
 using MultiDc.OrleansProviders.Shared;
 
 namespace MultiDc.OrleansProviders.Queries.Runtime;
 
 /// <summary>
-/// Builds, repairs and audits an index while this silo has the index's worker key. That key only avoids duplicate work, so two workers do
+/// Builds, repairs and audits a copy of an index while this silo has its worker key. That key only avoids duplicate work, so two workers do
 /// no harm. It is not a lock, because locks need a permission outside the application's prefix.
 /// </summary>
 /// <param name="index">The index.</param>
@@ -27,7 +28,7 @@ internal sealed partial class IndexWorker(
 
     private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan ClaimPeriod = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan BusyPause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan BusyPause = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan IdlePause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LongestIdlePause = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan LongestRest = TimeSpan.FromSeconds(30);
@@ -38,6 +39,9 @@ internal sealed partial class IndexWorker(
     private readonly Lock gate = new();
     private volatile WorkerRecord report = self;
     private long? warnedAt;
+
+    /// <summary>Gets the key of a state that has neither its entry nor a mark.</summary>
+    public required Func<string, Task> OnMissing { get; init; }
 
     private MultiDcKeyspace Keyspace => shards.Keyspace;
 
@@ -75,7 +79,7 @@ internal sealed partial class IndexWorker(
     private async Task WorkAsync(CancellationToken stop)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        var work = Task.WhenAll(KeepUpAsync(ended.Token), AuditDailyAsync(ended.Token));
+        var work = Task.WhenAll(KeepUpAsync(ended.Token), AuditDailyAsync(ended.Token), DropUnusedCopiesAsync(ended.Token));
         do
         {
             await PauseAsync(ClaimPeriod, stop).ConfigureAwait(false);
@@ -164,7 +168,7 @@ internal sealed partial class IndexWorker(
                 if (await Keyspace.GetEntryAsync(index.Keys.Audit, stop).ConfigureAwait(false) is null
                     && await (unfinished ??= new(index, shards)).RunAsync(stop).ConfigureAwait(false) is { } found)
                 {
-                    await RecordAsync(found, stop).ConfigureAwait(false);
+                    await RecordAsync(found, unfinished.Missing, stop).ConfigureAwait(false);
                     unfinished = null;
                 }
             }
@@ -177,12 +181,33 @@ internal sealed partial class IndexWorker(
         }
     }
 
-    private async Task RecordAsync(AuditRecord found, CancellationToken stop)
+    private async Task RecordAsync(AuditRecord found, string? missing, CancellationToken stop)
     {
         await Keyspace.PutAsync(index.Keys.Audit, StoredValue.OfJson(found), new TimeToLive(AuditPeriod), stop).ConfigureAwait(false);
-        if (found.Missing > 0)
+        if (missing is not null)
         {
-            LogMissing(logger, index.Keys.Id, found.Missing);
+            await OnMissing(missing).ConfigureAwait(false);
+        }
+    }
+
+    private async Task DropUnusedCopiesAsync(CancellationToken stop)
+    {
+        var copies = new UnusedCopies(index, Keyspace, time);
+        while (!stop.IsCancellationRequested)
+        {
+            try
+            {
+                foreach (var dropped in await copies.DropAsync(stop).ConfigureAwait(false))
+                {
+                    LogDropped(logger, dropped);
+                }
+            }
+            catch (Exception exception)
+            {
+                LogRetrying(logger, index.Keys.Id, exception.Message);
+            }
+
+            await PauseAsync(UnusedCopies.Period, stop).ConfigureAwait(false);
         }
     }
 
@@ -220,7 +245,6 @@ internal sealed partial class IndexWorker(
         "Index {Index} cannot be brought up to date, so its queries may fail. The silo keeps retrying. {Reason}")]
     private static partial void LogStuck(ILogger logger, string index, string reason);
 
-    [LoggerMessage(6345, LogLevel.Warning, "Index {Index} lacked the entries of {Count} states, so queries may have missed them. They have"
-        + " been added. If the selector has changed, increase the version of the index")]
-    private static partial void LogMissing(ILogger logger, string index, long count);
+    [LoggerMessage(6444, LogLevel.Information, "The copy {Index} of an index was dropped, because no silo uses it any more")]
+    private static partial void LogDropped(ILogger logger, string index);
 }

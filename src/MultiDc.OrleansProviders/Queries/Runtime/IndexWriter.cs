@@ -13,6 +13,8 @@ internal sealed class IndexWriter(IndexDefinition[] indexes, TrackedIndex[] trac
     private StateETag knownETag;
     private FormerEntry[]? known;
 
+    public IndexDefinition[] Indexes => indexes;
+
     /// <param name="etag">The ETag that was read.</param>
     /// <param name="state">Null if the state is absent.</param>
     public void OnRead(StateETag etag, object? state)
@@ -26,17 +28,41 @@ internal sealed class IndexWriter(IndexDefinition[] indexes, TrackedIndex[] trac
     {
         // Queries see the stored state. The grain's object may have members that are not stored, and may change during the write.
         var state = change.Clears ? null : indexes[0].States.Deserialize(change.Content);
-        var entries = Array.ConvertAll(indexes, index => index.EntryOf(state, tag));
+        var again = state is not null && Array.Exists(indexes, static index => index.MayVary)
+            ? indexes[0].States.Deserialize(change.Content)
+            : state;
+        var entries = Array.ConvertAll(indexes, index => EntryOf(index, state, change.Key));
+
+        // The shard marks a state for which no entry can stand, and so makes queries report it.
+        var isStable = indexes.Select((index, at) => EntryOf(index, again, change.Key) == entries[at]).ToArray();
+        var maintained = isStable.Contains(false) ? [.. tracked.Where((_, at) => isStable[at])] : tracked;
         List<WriteOperation> steps = [.. change.Then];
         for (var at = 0; at < indexes.Length; at++)
         {
-            steps.AddRange(IndexWrites.Plan(indexes[at].Keys, tag, FormerOf(at, change.ETag), entries[at]));
+            if (isStable[at])
+            {
+                steps.AddRange(IndexWrites.Plan(indexes[at].Keys, tag, FormerOf(at, change.ETag), entries[at]));
+            }
         }
 
-        var written = await write(change with { Then = [.. steps], Maintains = tracked });
+        var written = await write(change with { Then = [.. steps], Maintains = maintained.Length == 0 ? null : maintained });
         knownETag = written;
-        known = Array.ConvertAll(entries, static entry => new FormerEntry(entry, IsStored: true));
+        known = [.. entries.Select((entry, at) => new FormerEntry(entry, IsStored: isStable[at]))];
         return written;
+    }
+
+    private string? EntryOf(IndexDefinition index, object? state, string key)
+    {
+        try
+        {
+            return index.EntryOf(state, tag);
+        }
+        catch (Exception exception) when (exception is not OutOfMemoryException)
+        {
+            throw new OrleansException(
+                $"The state '{key}' was not written, because it makes the selector of the index '{index.Name}' throw: {exception.Message}",
+                exception);
+        }
     }
 
     private FormerEntry FormerOf(int index, StateETag etag)

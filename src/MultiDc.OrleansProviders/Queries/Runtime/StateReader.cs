@@ -4,6 +4,7 @@ using MultiDc.Grains;
 using MultiDc.OrleansProviders.GrainStorage;
 using MultiDc.OrleansProviders.Queries.Core;
 using MultiDc.OrleansProviders.Shared;
+using MultiDc.Ring;
 
 namespace MultiDc.OrleansProviders.Queries.Runtime;
 
@@ -33,10 +34,37 @@ internal sealed class StateReader(MultiDcKeyspace keyspace, StateClass states, F
 {
     // Before any size is known. A value has at most 1 MiB.
     private const int FirstStatesAtOnce = 32;
+    private const int MostStatesAtOnce = 512;
     private const int BytesAtOnce = 8 << 20;
 
-    // Concurrent calls may lose an update, which only makes one slice larger.
+    // Of the recent slices. Concurrent calls may lose an update, which only makes one slice larger.
     private volatile int largestBytes;
+
+    /// <summary>True to read each state twice, and to fail if its values differ. No entry could stand for such a state.</summary>
+    public bool ReadsTwice { get; init; }
+
+    /// <summary>The request for the pages that <see cref="ReadPageAsync"/> takes.</summary>
+    public ShardPageRequest PagesOf(KeyspaceDescriptor descriptor, int shard, int limit) =>
+        new(descriptor, shard, KeyInterval.OfPrefix(states.Prefix), limit) { KeysOnly = states.HasSiblings };
+
+    /// <summary>The wanted states in a page of a scan, which has no values if the state has siblings.</summary>
+    public IAsyncEnumerable<ReadState> ReadPageAsync(IReadOnlyList<KeyValueEntry> page, CancellationToken cancellationToken) =>
+        states.HasSiblings
+            ? ReadAsync([.. page.Select(states.TagOf).OfType<string>()], cancellationToken)
+            : DecodeAsync(page.ToAsyncEnumerable(), cancellationToken);
+
+    /// <summary>The wanted states in a scan with values.</summary>
+    public async IAsyncEnumerable<ReadState> DecodeAsync(
+        IAsyncEnumerable<KeyValueEntry> entries, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        await foreach (var entry in entries.WithCancellation(cancellationToken).ConfigureAwait(false))
+        {
+            if (states.TagOf(entry) is { } tag)
+            {
+                yield return await DecodeAsync(tag, entry, cancellationToken).ConfigureAwait(false);
+            }
+        }
+    }
 
     /// <summary>Reads a few megabytes of keys concurrently. The parts of large states are read one state at a time.</summary>
     public async IAsyncEnumerable<ReadState> ReadAsync(
@@ -44,10 +72,11 @@ internal sealed class StateReader(MultiDcKeyspace keyspace, StateClass states, F
     {
         for (var next = 0; next < tags.Count;)
         {
-            var slice = tags.Skip(next).Take(largestBytes == 0 ? FirstStatesAtOnce : BytesAtOnce / largestBytes);
+            var largest = largestBytes;
+            var slice = tags.Skip(next).Take(largest == 0 ? FirstStatesAtOnce : Math.Min(MostStatesAtOnce, BytesAtOnce / largest));
             var entries = await Task.WhenAll(slice.Select(tag => keyspace.GetEntryAsync(states.KeyOf(tag), cancellationToken)))
                 .ConfigureAwait(false);
-            largestBytes = Math.Max(largestBytes, entries.Max(static entry => entry?.Value.Length ?? 0));
+            largestBytes = Math.Max(largest / 2, entries.Max(static entry => entry?.Value.Length ?? 0));
             foreach (var entry in entries)
             {
                 yield return await DecodeAsync(tags[next++], entry, cancellationToken).ConfigureAwait(false);
@@ -55,8 +84,8 @@ internal sealed class StateReader(MultiDcKeyspace keyspace, StateClass states, F
         }
     }
 
-    /// <summary>Decodes the key of a state. A large state is read again, so the result may be newer.</summary>
-    public async ValueTask<ReadState> DecodeAsync(string tag, KeyValueEntry? entry, CancellationToken cancellationToken)
+    // A large state is read again, so the result may be newer.
+    private async ValueTask<ReadState> DecodeAsync(string tag, KeyValueEntry? entry, CancellationToken cancellationToken)
     {
         var read = new ReadState(tag, states.KeyOf(tag), entry?.ModifyRevision.Value ?? 0);
         if (entry is null)
@@ -80,13 +109,24 @@ internal sealed class StateReader(MultiDcKeyspace keyspace, StateClass states, F
         }
     }
 
+    private static OrleansException Varying(string key) => new(
+        $"The state '{key}' gives the index another value each time it is read. If a member that the state lacks has an initial value "
+        + "such as DateTime.UtcNow, remove that initial value, or let each grain write its state once. Otherwise, make the selector "
+        + "depend only on the stored state.");
+
     private ReadState Decode(ReadState read, ReadOnlyMemory<byte> content)
     {
         object? state = null;
         try
         {
             state = states.Deserialize(content);
-            return read with { State = state, Value = select?.Invoke(state) };
+            var value = select?.Invoke(state);
+            if (ReadsTwice && !IndexValue.AreEqual(value, select?.Invoke(states.Deserialize(content))))
+            {
+                return read with { Failure = Varying(read.Key) };
+            }
+
+            return read with { State = state, Value = value };
         }
         catch (Exception exception)
         {

@@ -13,6 +13,8 @@ namespace MultiDc.OrleansProviders.Queries.Runtime;
 /// <param name="application">The keys of the application.</param>
 internal sealed class StateScans(IMultiDcClient client, string keyspace, ApplicationKeys application)
 {
+    private const int KeysAtOnce = 512;
+
     /// <summary>The states under a prefix, in the order of their keys. No value is transferred.</summary>
     /// <param name="prefix">A prefix of state keys.</param>
     /// <param name="afterTag">Skips all states up to this grain's.</param>
@@ -22,19 +24,28 @@ internal sealed class StateScans(IMultiDcClient client, string keyspace, Applica
     {
         // The character after the slash that follows the tag.
         var keys = IntervalOf(prefix, afterTag is null ? null : Encoding.UTF8.GetBytes($"{application.AllStates}{afterTag}0"));
-        await using var entries = client.ScanWithoutValuesAsync(keyspace, keys, cancellationToken).GetAsyncEnumerator(cancellationToken);
-        while (await MoveNextAsync(entries, prefix).ConfigureAwait(false))
+        await foreach (var entry in ScanKeysAsync(keys, prefix, cancellationToken).ConfigureAwait(false))
         {
-            if (StateKey.Parse(application, entries.Current.Key.Span) is { } key)
+            if (StateKey.Parse(application, entry.Key.Span) is { } key)
             {
                 yield return key;
             }
         }
     }
 
-    /// <summary>The keys under a prefix, with their values.</summary>
-    public IAsyncEnumerable<KeyValueEntry> ScanAsync(string prefix, byte[]? afterKey, CancellationToken cancellationToken) =>
-        client.Keyspace(keyspace).ScanAsync(IntervalOf(prefix, afterKey is null ? null : [.. afterKey, 0]), cancellationToken);
+    /// <summary>One state of all grains of a class, in the order of their keys. Their other states are not transferred.</summary>
+    public IAsyncEnumerable<ReadState> ScanAsync(
+        StateClass states, StateReader reader, byte[]? afterKey, CancellationToken cancellationToken)
+    {
+        var keys = IntervalOf(states.Prefix, afterKey is null ? null : [.. afterKey, 0]);
+        if (!states.HasSiblings)
+        {
+            return reader.DecodeAsync(client.Keyspace(keyspace).ScanAsync(keys, cancellationToken), cancellationToken);
+        }
+
+        return ScanKeysAsync(keys, states.Prefix, cancellationToken).Chunk(KeysAtOnce)
+            .SelectMany(page => reader.ReadPageAsync(page, cancellationToken));
+    }
 
     /// <summary>The hash of a long ID can also replace part of a long type name, so a scan of the type's prefix would miss it.</summary>
     /// <exception cref="OrleansException">There is such a state.</exception>
@@ -51,6 +62,16 @@ internal sealed class StateScans(IMultiDcClient client, string keyspace, Applica
     {
         var all = KeyInterval.OfPrefix(prefix);
         return from is null ? all : KeyInterval.Between(from, all.Before);
+    }
+
+    private async IAsyncEnumerable<KeyValueEntry> ScanKeysAsync(
+        KeyInterval keys, string prefix, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        await using var entries = client.ScanWithoutValuesAsync(keyspace, keys, cancellationToken).GetAsyncEnumerator(cancellationToken);
+        while (await MoveNextAsync(entries, prefix).ConfigureAwait(false))
+        {
+            yield return entries.Current;
+        }
     }
 
     private async ValueTask<bool> MoveNextAsync(IAsyncEnumerator<KeyValueEntry> entries, string prefix)

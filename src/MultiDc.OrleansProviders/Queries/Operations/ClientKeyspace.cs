@@ -1,13 +1,12 @@
 using MultiDc.Client;
 using MultiDc.Client.Hosting;
 using MultiDc.OrleansProviders.Queries.Core;
-using MultiDc.OrleansProviders.Queries.Operations;
 using MultiDc.OrleansProviders.Queries.Runtime;
 using MultiDc.Ring;
 
-namespace MultiDc.Host.Applications;
+namespace MultiDc.OrleansProviders.Queries.Operations;
 
-/// <summary>Reads a keyspace for the inspector of a command.</summary>
+/// <summary>Reads a keyspace for the inspector of a command or a silo.</summary>
 /// <param name="keyspace">The keyspace.</param>
 /// <param name="countLimit">Where counting stops. Null to count all keys.</param>
 internal sealed class ClientKeyspace(MultiDcKeyspace keyspace, int? countLimit = null) : IInspectedKeyspace
@@ -18,7 +17,7 @@ internal sealed class ClientKeyspace(MultiDcKeyspace keyspace, int? countLimit =
     private readonly KeyspaceShards shards = new(keyspace);
 
     public async Task<KeyspaceDescriptor> DescribeAsync(CancellationToken cancellationToken) =>
-        await shards.DescribeAsync(cancellationToken);
+        await shards.DescribeAsync(cancellationToken).ConfigureAwait(false);
 
     public IAsyncEnumerable<KeyValueEntry> ListAsync(string prefix, byte[]? after, CancellationToken cancellationToken)
     {
@@ -38,9 +37,9 @@ internal sealed class ClientKeyspace(MultiDcKeyspace keyspace, int? countLimit =
     {
         if (countLimit is { } limit)
         {
-            return await ListAsync(prefix, null, cancellationToken).Take(limit).LongCountAsync(cancellationToken);
+            return await ListAsync(prefix, null, cancellationToken).Take(limit).LongCountAsync(cancellationToken).ConfigureAwait(false);
         }
 
-        return await keyspace.CountAsync(prefix, cancellationToken);
+        return await keyspace.CountAsync(prefix, cancellationToken).ConfigureAwait(false);
     }
 }
