@@ -149,7 +149,8 @@ internal sealed partial class AddedIndex
         var keys = new IndexKeys(Storage.Keys, IndexIds.OfCopy(Declared.Id, fingerprint));
         var refusal = $"The index '{Declared.Id}' cannot give exact results, because {flaw}. The indexed value must depend only on the "
             + "stored state. Store the value in the state, or index a member that is stored, such as a due date, and query a range of it.";
-        return new(number, new(keys, states, Declared.Select) { MayVary = Fingerprint.MayVary }, flaw is null ? null : refusal);
+        var definition = new IndexDefinition(keys, states, Declared.Select) { MayVary = Fingerprint.MayVary, Times = Fingerprint.Times };
+        return new(number, definition, flaw is null ? null : refusal);
     }
 
     [LoggerMessage(6345, LogLevel.Warning, "Index {Index} lacks the entry that this silo computes for the state '{State}', so queries may"

@@ -42,6 +42,7 @@ public sealed class DeploymentTests : QueryTests
         }
 
         Assert.All(silos, static silo => Assert.Equal(0, IndexOf(silo).Current.Number));
+        Assert.All(silos, static silo => Assert.Null(IndexOf(silo).Fingerprint.Failure));
     }
 
     [Fact]
@@ -76,6 +77,15 @@ public sealed class DeploymentTests : QueryTests
         }
 
         await edition.RequireExactAsync(silo, Grains);
+    }
+
+    [Fact]
+    public async Task An_initial_time_is_reported_even_if_only_its_year_is_indexed()
+    {
+        await FillAsync();
+        var edition = new Edition<DatedGrain, Dated, int?>("year", static order => order.CreatedAt.Year);
+
+        Assert.Contains("another value each time", await KeepUpAsync(Version(edition.AddTo)));
     }
 
     [Fact]

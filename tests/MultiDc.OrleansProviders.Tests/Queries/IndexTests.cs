@@ -268,7 +268,7 @@ public sealed class IndexTests : QueryTests
             },
         };
         await new IndexUpkeep(counting, added.Storage.Shards).RunAsync(mayBeStale: false, default);
-        Assert.InRange(selected, 1, 2 * 70);
+        Assert.InRange(selected, 1, 3 * 70);
         Assert.Equal(80, (await FindAsync("ada")).Length);
         Assert.Equal(0, await CountAsync("b"));
     }

@@ -1,4 +1,5 @@
 using MultiDc.Grains;
+using MultiDc.OrleansProviders.Queries.Fingerprints;
 
 namespace MultiDc.OrleansProviders.Queries.Core;
 
@@ -15,6 +16,12 @@ internal sealed record IndexDefinition(IndexKeys Keys, StateClass States, Func<o
 
     /// <summary>True if reading a state may use a clock, a counter or a random number, as an initial value can.</summary>
     public bool MayVary { get; init; }
+
+    public SelectedTimes? Times { get; init; }
+
+    /// <summary>False if two reads of one stored state show that no entry can stand for it. The selector may throw.</summary>
+    public bool AreAlike(object one, object other) =>
+        IndexValue.AreEqual(Select(one), Select(other)) && Times?.AreEqual(one, other) != false;
 
     /// <summary>The entry that a grain with this state must have. Null if the state is absent, or its value is null.</summary>
     public string? EntryOf(object? state, string tag) => state is not null && Select(state) is { } value ? Keys.Entry(value, tag) : null;

@@ -18,6 +18,9 @@ internal sealed record IndexFingerprint(string Value, string Build, bool MayVary
     /// <summary>Why the code could not be described. The value then is that of the build.</summary>
     public string? Failure { get; private init; }
 
+    /// <summary>Null if reading a state uses no clock.</summary>
+    public SelectedTimes? Times { get; private init; }
+
     /// <param name="code">The application.</param>
     /// <param name="state">The type of the state.</param>
     /// <param name="select">The application's selector.</param>
@@ -29,7 +32,10 @@ internal sealed record IndexFingerprint(string Value, string Build, bool MayVary
         try
         {
             var lines = slice.Describe(state, select, readers);
-            return new(Hash(string.Join('\n', lines)), build, slice.MayVary, slice.VaryingCall);
+            return new(Hash(string.Join('\n', lines)), build, slice.MayVary, slice.VaryingCall)
+            {
+                Times = slice.MayVary ? new(slice.SelectedFields) : null,
+            };
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {

@@ -20,6 +20,8 @@ internal sealed partial class SelectorSlice(ApplicationCode code)
     // Caches and counters. Their values differ from process to process.
     private readonly HashSet<FieldInfo> storedBySelector = [];
 
+    private readonly HashSet<FieldInfo> readBySelector = [];
+
     private bool isInSelector = true;
     private bool usesReflection;
     private bool usesTimeZone;
@@ -29,6 +31,9 @@ internal sealed partial class SelectorSlice(ApplicationCode code)
 
     /// <inheritdoc cref="IndexFingerprint.VaryingCall"/>
     public string? VaryingCall { get; private set; }
+
+    /// <summary>The application's instance fields that the selector itself reads, and does not change.</summary>
+    public FieldInfo[] SelectedFields => [.. readBySelector.Where(one => !storedBySelector.Contains(DefinitionOf(one)))];
 
     public List<string> Describe(Type state, Delegate select, object?[] readers)
     {
@@ -114,11 +119,18 @@ internal sealed partial class SelectorSlice(ApplicationCode code)
     {
         if (instruction.Member is FieldInfo field && instruction.Stores)
         {
-            MayVary |= field.IsStatic && !IsGenerated(field.DeclaringType!);
+            // The compiler stores lambdas in fields that begin with <>9.
+            MayVary |= (field.IsStatic || isInSelector) && !field.Name.StartsWith("<>9", StringComparison.Ordinal);
             if (isInSelector)
             {
                 storedBySelector.Add(DefinitionOf(field));
             }
+        }
+
+        if (isInSelector && instruction.Member is FieldInfo { IsStatic: false, DeclaringType.ContainsGenericParameters: false } read
+            && code.Has(read.DeclaringType))
+        {
+            readBySelector.Add(read);
         }
 
         if (instruction.Member is not MethodBase called)

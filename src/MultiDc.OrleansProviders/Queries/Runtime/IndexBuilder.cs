@@ -15,7 +15,7 @@ internal sealed class IndexBuilder(IndexDefinition index, KeyspaceShards shards,
 {
     private const int KeysOfPage = 1000;
 
-    private readonly StateReader states = new(shards.Keyspace, index.States, index.Select) { ReadsTwice = true };
+    private readonly StateReader states = new(shards.Keyspace, index.States, index.Select) { AreAlike = index.AreAlike };
     private readonly string progressKey = KeyspaceShards.FindKeyIn(keyspace, shard, index.Keys.Progress);
 
     // After a split, a batch could span shards. It is then rejected because the shard is gone, and not as a lasting mistake.

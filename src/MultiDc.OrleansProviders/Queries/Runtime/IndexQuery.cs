@@ -22,7 +22,7 @@ internal sealed class IndexQuery(IndexDefinition index, KeyspaceShards shards, T
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
 
-    private readonly MarkedStates marked = new(new(shards.Keyspace, index.States, index.Select) { ReadsTwice = true });
+    private readonly MarkedStates marked = new(new(shards.Keyspace, index.States, index.Select) { AreAlike = index.AreAlike });
     private readonly EntryCheck check = new(index, shards);
 
     public async IAsyncEnumerable<IndexMatch> FindAsync(QueryRange range, [EnumeratorCancellation] CancellationToken cancellationToken)

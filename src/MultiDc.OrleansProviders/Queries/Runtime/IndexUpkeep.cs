@@ -19,7 +19,7 @@ internal sealed class IndexUpkeep(IndexDefinition index, KeyspaceShards shards)
     private const int RepairsAtOnce = 16;
     private const int MarksOfPage = 512;
 
-    private readonly StateReader states = new(shards.Keyspace, index.States, index.Select) { ReadsTwice = true };
+    private readonly StateReader states = new(shards.Keyspace, index.States, index.Select) { AreAlike = index.AreAlike };
 
     /// <param name="mayBeStale">True to look for work in the nearest replicas, which does not wake idle shards.</param>
     /// <param name="cancellationToken">Ends the pass.</param>

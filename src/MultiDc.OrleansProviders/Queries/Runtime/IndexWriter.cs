@@ -34,7 +34,7 @@ internal sealed class IndexWriter(IndexDefinition[] indexes, TrackedIndex[] trac
         var entries = Array.ConvertAll(indexes, index => EntryOf(index, state, change.Key));
 
         // The shard marks a state for which no entry can stand, and so makes queries report it.
-        var isStable = indexes.Select((index, at) => EntryOf(index, again, change.Key) == entries[at]).ToArray();
+        var isStable = Array.ConvertAll(indexes, index => ReferenceEquals(state, again) || index.AreAlike(state!, again!));
         var maintained = isStable.Contains(false) ? [.. tracked.Where((_, at) => isStable[at])] : tracked;
         List<WriteOperation> steps = [.. change.Then];
         for (var at = 0; at < indexes.Length; at++)

@@ -40,8 +40,8 @@ internal sealed class StateReader(MultiDcKeyspace keyspace, StateClass states, F
     // Of the recent slices. Concurrent calls may lose an update, which only makes one slice larger.
     private volatile int largestBytes;
 
-    /// <summary>True to read each state twice, and to fail if its values differ. No entry could stand for such a state.</summary>
-    public bool ReadsTwice { get; init; }
+    /// <summary>If it is set, each state is read twice, and fails unless this accepts the two results.</summary>
+    public Func<object, object, bool>? AreAlike { get; init; }
 
     /// <summary>The request for the pages that <see cref="ReadPageAsync"/> takes.</summary>
     public ShardPageRequest PagesOf(KeyspaceDescriptor descriptor, int shard, int limit) =>
@@ -120,13 +120,12 @@ internal sealed class StateReader(MultiDcKeyspace keyspace, StateClass states, F
         try
         {
             state = states.Deserialize(content);
-            var value = select?.Invoke(state);
-            if (ReadsTwice && !IndexValue.AreEqual(value, select?.Invoke(states.Deserialize(content))))
+            if (AreAlike is not null && !AreAlike(state, states.Deserialize(content)))
             {
                 return read with { Failure = Varying(read.Key) };
             }
 
-            return read with { State = state, Value = value };
+            return read with { State = state, Value = select?.Invoke(state) };
         }
         catch (Exception exception)
         {
