@@ -8,8 +8,8 @@ public sealed record FoundCart(string User, List<string> Items);
 /// <summary>Finds carts by their stored state, without activating their grains.</summary>
 public static class CartQueries
 {
-    /// <summary>Every write of a cart updates this index. Increase its version if you change the selector.</summary>
-    public static readonly GrainIndex<CartGrain, List<string>, int?> BySize = new("by-size", items => items.Count, version: 1);
+    /// <summary>Every write of a cart updates this index. If you change the selector, the index is built again.</summary>
+    public static readonly GrainIndex<CartGrain, List<string>, int?> BySize = new("by-size", items => items.Count);
 
     /// <summary>Returns the ten carts with the most items, from all datacenters.</summary>
     public static async Task<List<FoundCart>> FindLargestAsync(IGrainQueries queries, CancellationToken cancellationToken) =>
