@@ -3,7 +3,7 @@ using MultiDc.Client;
 using MultiDc.Client.Hosting;
 using MultiDc.OrleansProviders.Applications;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
-using MultiDc.OrleansProviders.Queries.Operations;
+using MultiDc.OrleansProviders.Queries.Core;
 using MultiDc.OrleansProviders.Shared;
 using MultiDc.Ring;
 
@@ -62,8 +62,8 @@ internal sealed class ApplicationFinder(IMultiDcClient client, ReadableKeys read
         [var name, "reminders", { Length: 8 }, ['{', ..], _, ..] when ApplicationKeys.IsName(name) => name,
 
         // An index's keys sort before the states, and can fill the whole page.
-        [var name, "index", var id, "b" or "e" or "m", _, ..] when ApplicationKeys.IsName(name) && ShardIndexes.IsId(id) => name,
-        [var name, "index", "audits" or "workers", var id] when ApplicationKeys.IsName(name) && ShardIndexes.IsId(id) => name,
+        [var name, "index", var id, "b" or "e" or "m", _, ..] when ApplicationKeys.IsName(name) && IndexIds.IsId(id) => name,
+        [var name, "index", "audits" or "workers", var id] when ApplicationKeys.IsName(name) && IndexIds.IsId(id) => name,
         _ => null,
     };
 

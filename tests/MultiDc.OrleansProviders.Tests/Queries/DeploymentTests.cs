@@ -16,6 +16,8 @@ public sealed class DeploymentTests : QueryTests
     [Fact]
     public async Task Two_versions_that_write_alternately_get_exact_results_once_their_copies_are_built()
     {
+        // A query of a copy that is not built times out at once.
+        Time.AutoAdvanceAmount = TimeSpan.FromMinutes(1);
         var random = new Random(unchecked((int)TestSeed.First));
         var silos = Array.ConvertAll(All, edition => Version(edition.AddTo));
         Assert.Equal(All.Length, silos.Select(FingerprintOf).Distinct().Count());
