@@ -1,4 +1,5 @@
 using MultiDc.Grains;
+using MultiDc.OrleansProviders.Queries.Fingerprints;
 
 namespace MultiDc.OrleansProviders.Queries.Core;
 
@@ -9,6 +10,18 @@ namespace MultiDc.OrleansProviders.Queries.Core;
 internal sealed record IndexDefinition(IndexKeys Keys, StateClass States, Func<object, IndexValue?> Select)
 {
     public TrackedIndex Tracked { get; } = Keys.Tracking(States.Type, States.Name);
+
+    /// <summary>The name and the version, as the application has declared them.</summary>
+    public string Name => IndexIds.DeclaredOf(Keys.Id);
+
+    /// <summary>True if reading a state may use a clock, a counter or a random number, as an initial value can.</summary>
+    public bool MayVary { get; init; }
+
+    public SelectedTimes? Times { get; init; }
+
+    /// <summary>False if two reads of one stored state show that no entry can stand for it. The selector may throw.</summary>
+    public bool AreAlike(object one, object other) =>
+        IndexValue.AreEqual(Select(one), Select(other)) && Times?.AreEqual(one, other) != false;
 
     /// <summary>The entry that a grain with this state must have. Null if the state is absent, or its value is null.</summary>
     public string? EntryOf(object? state, string tag) => state is not null && Select(state) is { } value ? Keys.Entry(value, tag) : null;
