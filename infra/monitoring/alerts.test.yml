@@ -384,6 +384,22 @@ tests:
       - { alertname: MultiDcStreamLagging, eval_time: 17m, exp_alerts: [] }
       - { alertname: MultiDcStreamSubscriberAbsent, eval_time: 17m, exp_alerts: [] }
 
+  - name: subscriptions wait at failing events in two silos, until the cause is fixed
+    interval: 1m
+    input_series:
+      - { series: 'multidc_orleans_streams_blocked{instance="shop-1", provider="events"}', values: '0 1x5 0x3' }
+      - { series: 'multidc_orleans_streams_blocked{instance="shop-2", provider="events"}', values: '0 2x5 0x3' }
+    alert_rule_test:
+      - { alertname: MultiDcStreamSubscriptionBlocked, eval_time: 2m, exp_alerts: [] }
+      - alertname: MultiDcStreamSubscriptionBlocked
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: { severity: warning, provider: events }
+            exp_annotations:
+              summary: 3 subscriptions of stream provider events wait at an event that keeps failing
+              runbook: docs/alerts.md#multidcstreamsubscriptionblocked
+      - { alertname: MultiDcStreamSubscriptionBlocked, eval_time: 8m, exp_alerts: [] }
+
   - name: events are parked and missed, first as new counters and again after 80 minutes
     interval: 1m
     input_series:

@@ -217,6 +217,14 @@ groups:
           summary: 'a subscriber of stream provider {{ $labels.provider }} is {{ $value | humanizeDuration }} behind'
           runbook: docs/alerts.md#multidcstreamlagging
 
+      - alert: MultiDcStreamSubscriptionBlocked
+        expr: sum by (system, job, provider) (multidc_orleans_streams_blocked) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $value }} subscriptions of stream provider {{ $labels.provider }} wait at an event that keeps failing'
+          runbook: docs/alerts.md#multidcstreamsubscriptionblocked
+
       # Such a stream becomes inactive, and then no longer reports its lag.
       - alert: MultiDcStreamSubscriberAbsent
         expr: max by (system, job, provider) (multidc_orleans_streams_absent) > 0

@@ -14,17 +14,23 @@ public sealed class MultiDcStreamOptions : MultiDcProviderOptions
     /// </summary>
     public TimeSpan Retention { get; set; } = TimeSpan.FromHours(1);
 
-    /// <summary>How many bytes a subscriber can fall behind before the stream's producers wait. Default: 64 MiB.</summary>
+    /// <summary>
+    /// How many bytes a subscriber can fall behind before the stream's producers wait. An absent subscriber can fall 16 times as far
+    /// behind. Default: 64 MiB, which is 1 GiB for an absent subscriber.
+    /// </summary>
     public long MaxBacklogBytes { get; set; } = 64 * 1024 * 1024;
 
     /// <summary>
-    /// If true, producers also wait for a subscriber that is unreachable or has no handler, and its events are never deleted. By default,
-    /// it loses the events beyond <see cref="MaxBacklogBytes"/> or <see cref="AbsentSubscriberRetention"/>, and is told when it returns.
+    /// If false, producers never wait for a subscriber that is unreachable or has no handler. It loses the events beyond
+    /// <see cref="MaxBacklogBytes"/> instead, and is told when it returns. Default: true.
     /// </summary>
-    public bool WaitForAbsentSubscribers { get; set; }
+    public bool WaitForAbsentSubscribers { get; set; } = true;
 
-    /// <summary>How long events are kept for an absent subscriber. Default: 7 days.</summary>
-    public TimeSpan AbsentSubscriberRetention { get; set; } = TimeSpan.FromDays(7);
+    /// <summary>
+    /// The age at which an event is deleted although an absent subscriber has not received it. The subscriber is told when it returns.
+    /// Default: <see cref="Timeout.InfiniteTimeSpan"/>.
+    /// </summary>
+    public TimeSpan AbsentSubscriberRetention { get; set; } = Timeout.InfiniteTimeSpan;
 
     /// <summary>
     /// How long a stream without events and subscriptions keeps its last key, of about 450 bytes. Until then, a consumer that rewinds
@@ -32,14 +38,22 @@ public sealed class MultiDcStreamOptions : MultiDcProviderOptions
     /// </summary>
     public TimeSpan EmptyStreamRetention { get; set; } = TimeSpan.FromDays(30);
 
-    /// <summary>How long an event is retried while its handler throws, before the event is parked. Default: 1 minute.</summary>
+    /// <summary>
+    /// How long the delivery of an event must fail before its subscription is reported as blocked, or before
+    /// <see cref="ParkPoisonEvents"/> parks the event. Default: 1 minute.
+    /// </summary>
     public TimeSpan PoisonTimeout { get; set; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>If false, a failing event is retried forever, which preserves strict order. Default: true.</summary>
-    public bool ParkPoisonEvents { get; set; } = true;
+    /// <summary>
+    /// If true, an event that keeps failing is set aside, and later events overtake it. By default, it is retried until it succeeds or an
+    /// operator parks it.
+    /// </summary>
+    public bool ParkPoisonEvents { get; set; }
 
     /// <summary>How long a stream without work stays in memory. Default: 1 minute.</summary>
     public TimeSpan IdleTimeout { get; set; } = TimeSpan.FromMinutes(1);
+
+    internal bool ExpiresUndeliveredEvents => AbsentSubscriberRetention != Timeout.InfiniteTimeSpan;
 
     /// <summary>Longer than a takeover, and shorter than the time for which producers retry.</summary>
     internal TimeSpan AbsenceTimeout { get; set; } = TimeSpan.FromSeconds(20);

@@ -74,7 +74,11 @@ internal sealed record DeliveryReply(
 internal readonly record struct DeliveryProgress(bool IsAnswered, Position? Handled = null);
 
 /// <summary>A delivery, and the events that it covers, including those that the subscriber does not get.</summary>
-internal sealed record Batch(Delivery Delivery, IReadOnlyList<StoredEvent> Covered, TimeSpan BeganAt);
+internal sealed record Batch(Delivery Delivery, IReadOnlyList<StoredEvent> Covered, TimeSpan BeganAt)
+{
+    /// <summary>If set, the stream filter has thrown this for the only covered event, and there is nothing to send.</summary>
+    public Exception? FilterFailure { get; init; }
+}
 
 /// <summary>All records that exist after some cursor and up to <paramref name="Through"/>.</summary>
 internal sealed record Page(IReadOnlyList<EventRecord> Records, Position Through)

@@ -11,14 +11,28 @@ internal static class RetentionRules
     {
         // A clock step must not use up the time that an absent subscriber has to return.
         var age = TimeSpan.FromMilliseconds(commit.Now.UnixMilliseconds - record.At) - commit.Now.SteppedForward;
-        var isBeyondLimits = commit.Head.Bytes - record.EndBytes >= options.MaxBacklogBytes || age >= options.AbsentSubscriberRetention;
-        var ignoresAbsent = isBeyondLimits && !options.WaitForAbsentSubscribers;
+        var isTooOld = options.ExpiresUndeliveredEvents && age >= options.AbsentSubscriberRetention;
+        var isTooFarBehind = !options.WaitForAbsentSubscribers && commit.Head.Bytes - record.EndBytes >= options.MaxBacklogBytes;
+        var ignoresAbsent = isTooOld || isTooFarBehind;
         return HasExpired(record.At, commit.Now, options)
             && subscriptions.All(one => one.HasPassed(record.Last) || (ignoresAbsent && one.IsStillAbsent));
     }
 
-    public static bool BlocksProducers(Subscription subscription, StreamHead head, MultiDcStreamOptions options) =>
-        subscription.BacklogOf(head) >= options.MaxBacklogBytes && (options.WaitForAbsentSubscribers || !subscription.Record.IsAbsent);
+    public static bool BlocksProducers(Subscription subscription, StreamHead head, TimeSpan now, MultiDcStreamOptions options)
+    {
+        var backlog = subscription.BacklogOf(head);
+        if (subscription.Record.IsAbsent)
+        {
+            // The subscription of a client expires soon, which bounds its backlog.
+            return options.WaitForAbsentSubscribers && !subscription.Subscriber.IsClient && FillsAbsentBacklog(backlog, options);
+        }
+
+        // A client that has crashed counts as absent only after its calls have timed out, and those of the producers would too.
+        return subscription.IsSilentClient(now) ? FillsAbsentBacklog(backlog, options) : backlog >= options.MaxBacklogBytes;
+    }
+
+    public static bool FillsAbsentBacklog(long backlog, MultiDcStreamOptions options) =>
+        backlog / StreamLimits.AbsentBacklogFactor >= options.MaxBacklogBytes;
 
     /// <summary>When a stream that is deactivated now must be woken. Null if never.</summary>
     public static long? NextDue(StreamHead head, IEnumerable<Subscription> subscriptions, Moment now, MultiDcStreamOptions options)

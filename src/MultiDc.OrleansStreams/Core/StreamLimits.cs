@@ -18,6 +18,9 @@ internal static class StreamLimits
     public const int RecordsPerDeletion = 100;
     public const int StreamsPerWrite = 64;
 
+    /// <summary>An absent subscriber can fall this many times further behind than a slow one, so that producers outlast it.</summary>
+    public const int AbsentBacklogFactor = 16;
+
     /// <summary>How many grains' outboxes a stream reads at a time.</summary>
     public const int OpenOutboxes = 128;
 

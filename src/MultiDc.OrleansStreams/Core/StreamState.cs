@@ -5,6 +5,9 @@ internal interface IDeployment
 {
     IReadOnlyList<Subscriber> ImplicitSubscribers { get; }
 
+    /// <summary>A class that may subscribe implicitly, but whose predicate or id mapper does not work in this silo. Usually null.</summary>
+    string? UndecidedClass { get; }
+
     bool IsClusterRunning(string cluster);
 
     /// <summary>False if only the record of its class says that it subscribes.</summary>
@@ -14,8 +17,8 @@ internal interface IDeployment
     IReadOnlyList<string> ClustersOf(Subscriber subscriber);
 }
 
-/// <summary>How far a stream's slowest subscriber is behind.</summary>
-internal sealed record StreamLag(long Events, long? WaitingSince);
+/// <summary>How far a stream's slowest subscriber is behind, and how many of its subscriptions are blocked.</summary>
+internal sealed record StreamLag(long Events, long? WaitingSince, int Blocked);
 
 /// <summary>
 /// Everything that one activation of a stream decides. It does no I/O and reads no clock. Its owner plans one commit at a time with
@@ -39,6 +42,7 @@ internal sealed class StreamState(
     private TimeSpan? saveAt;
     private TimeSpan deleteAt;
     private bool hasDeliveredSinceDeletion;
+    private long bytesBeforeHold = head.Bytes;
 
     /// <summary>The committed head. Subscribers see nothing beyond it.</summary>
     public StreamHead Head { get; private set; } = head;
@@ -52,6 +56,10 @@ internal sealed class StreamState(
     /// <summary>True while the silo has no memory to spare for idle streams.</summary>
     public bool IsSiloCrowded { get; set; }
 
+    // A class that may subscribe is like an absent subscriber. It starts with the oldest event once a silo can decide that.
+    private bool HoldsAllEvents =>
+        options is { WaitForAbsentSubscribers: true, ExpiresUndeliveredEvents: false } && deployment.UndecidedClass is not null;
+
     /// <summary>Revisions never repeat, even after a restore or when the head has expired, so these numbers do not either.</summary>
     public Commit Begin(Moment now)
     {
@@ -59,6 +67,11 @@ internal sealed class StreamState(
         if (!Head.IsEmpty)
         {
             Subscriptions.AddImplicit(commit, FindImplicit(commit.Head));
+        }
+
+        if (!HoldsAllEvents)
+        {
+            bytesBeforeHold = Head.Bytes;
         }
 
         Subscriptions.Relocate(commit, deployment);
@@ -119,7 +132,7 @@ internal sealed class StreamState(
         if (isIdle || commit.HasWrites)
         {
             commit.Seal();
-            var due = isIdle ? RetentionRules.NextDue(Head, Subscriptions.All, now, options) : DueMinutes.Now;
+            var due = isIdle ? NextDue(now) : DueMinutes.Now;
             commit.Head = Receipts.WriteTo(commit.Head, now.Elapsed) with { Due = due };
         }
 
@@ -155,6 +168,7 @@ internal sealed class StreamState(
     /// <inheritdoc cref="Subscription.NoteProgress"/>
     public void NoteProgress(Subscription subscription, Batch batch, Position handled, TimeSpan now)
     {
+        subscription.HeardAt = now;
         subscription.NoteProgress(Head, batch, handled);
         if (subscription.IsUnsaved)
         {
@@ -201,14 +215,23 @@ internal sealed class StreamState(
     public StreamLag? FindLag()
     {
         var slowest = Subscriptions.All.Where(one => one.Record.Cursor < Head.Last).MinBy(static one => one.Record.Cursor);
-        return slowest is null ? null : new(Head.Events - Math.Max(slowest.Record.Events, Head.DeletedEvents), slowest.WaitingSince);
+        if (slowest is null)
+        {
+            return null;
+        }
+
+        var events = Head.Events - Math.Max(slowest.Record.Events, Head.DeletedEvents);
+        return new(events, slowest.WaitingSince, Subscriptions.All.Count(static one => one.IsBlocked));
     }
+
+    private long? NextDue(Moment now) =>
+        !Head.IsEmpty && HoldsAllEvents ? DueMinutes.AbsentSubscriber : RetentionRules.NextDue(Head, Subscriptions.All, now, options);
 
     // A stream with clients stays active, because only an active stream notices when their subscriptions expire.
     private bool IsQuiet(TimeSpan now) => now >= idleAt && saveAt is null && Receipts.Outboxes.Count == 0
         && Subscriptions.All.All(one => !one.Subscriber.IsClient && (one.IsStillAbsent || !one.HasWork(Head)));
 
-    private bool IsDeletionDue(Moment now) => !Head.IsEmpty && RetentionRules.HasExpired(Head.OldestAt, now, options)
+    private bool IsDeletionDue(Moment now) => !Head.IsEmpty && RetentionRules.HasExpired(Head.OldestAt, now, options) && !HoldsAllEvents
         && (now.Elapsed >= deleteAt || (hasDeliveredSinceDeletion && IsQuiet(now.Elapsed)));
 
     private StreamReply Publish(Commit commit, StreamRequest.Publish request)
@@ -218,7 +241,7 @@ internal sealed class StreamState(
             return StreamReply.Done;
         }
 
-        if (FindRefusal(request.Events) is { } refusal)
+        if (FindRefusal(request.Events, commit.Now.Elapsed) is { } refusal)
         {
             return refusal;
         }
@@ -234,7 +257,7 @@ internal sealed class StreamState(
 
     private StreamReply AppendOutbox(Commit commit, StreamRequest.AppendOutbox request)
     {
-        if (FindRefusal(request.Events) is { } refusal)
+        if (FindRefusal(request.Events, commit.Now.Elapsed) is { } refusal)
         {
             return refusal;
         }
@@ -244,16 +267,37 @@ internal sealed class StreamState(
         return StreamReply.Done;
     }
 
-    private StreamReply? FindRefusal(StreamEvent[] events)
+    private StreamReply? FindRefusal(StreamEvent[] events, TimeSpan now)
     {
-        if (Subscriptions.All.FirstOrDefault(one => RetentionRules.BlocksProducers(one, Head, options)) is { } slow)
+        if (DescribeFullBacklog(now) is { } detail)
         {
-            var detail = $"its subscriber {slow.Subscriber.Consumer} is {slow.BacklogOf(Head)} bytes behind, "
-                + $"and MaxBacklogBytes is {options.MaxBacklogBytes}";
             return new(ReplyStatus.Full, detail) { IsBacklogged = true };
         }
 
         return StreamLimits.CheckPublication(StreamEvent.SizeOf(events));
+    }
+
+    private string? DescribeFullBacklog(TimeSpan now)
+    {
+        if (RetentionRules.FillsAbsentBacklog(Head.Bytes - bytesBeforeHold, options))
+        {
+            return $"it keeps all events for the class '{deployment.UndecidedClass}', whose implicit subscription its silo cannot "
+                + "evaluate. Deploy its predicate or id mapper to all silos, or run 'multidc streams unsubscribe' with --class";
+        }
+
+        if (Subscriptions.All.FirstOrDefault(one => RetentionRules.BlocksProducers(one, Head, now, options)) is not { } slow)
+        {
+            return null;
+        }
+
+        var behind = $"{slow.Subscriber.Consumer} is {slow.BacklogOf(Head)} bytes behind";
+        if (slow.Record.IsAbsent)
+        {
+            return $"its absent subscriber {behind}. Start it, or run 'multidc streams unsubscribe' with "
+                + $"'--subscription {slow.Subscriber.Id}'";
+        }
+
+        return $"its subscriber {behind}, and MaxBacklogBytes is {options.MaxBacklogBytes}";
     }
 
     private IReadOnlyList<Subscriber> FindImplicit(StreamHead current)
@@ -293,7 +337,7 @@ internal sealed class StreamState(
     {
         foreach (var record in oldest)
         {
-            if (!RetentionRules.CanDelete(record, commit, Subscriptions.All, options))
+            if (HoldsAllEvents || !RetentionRules.CanDelete(record, commit, Subscriptions.All, options))
             {
                 commit.Head = commit.Head with { OldestAt = record.At };
                 break;

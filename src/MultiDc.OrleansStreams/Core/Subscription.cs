@@ -61,6 +61,15 @@ internal sealed class Subscription(SubscriptionRecord record, MultiDcStreamOptio
     /// <summary>True if this activation of the stream has itself failed to reach the absent subscriber.</summary>
     public bool IsStillAbsent => Record.IsAbsent && misses >= MissesUntilAbsent;
 
+    /// <summary>True if the delivery of an event has failed, and has not succeeded since.</summary>
+    public bool IsFailing => suspect > Record.Cursor;
+
+    /// <summary>True if that has lasted so long that an operator should look at it.</summary>
+    public bool IsBlocked => IsFailing && failedFor >= options.PoisonTimeout;
+
+    /// <summary>A running client with a backlog answers a delivery, or a question about it, more often than this.</summary>
+    public bool IsSilentClient(TimeSpan now) => Subscriber.IsClient && now - HeardAt >= options.ClientTimeout / 6;
+
     public bool HasWork(StreamHead head) => Record.Cursor < head.Last || Record.Unreported is not null;
 
     /// <summary>A consumer rejects older epochs once it has seen a newer one, so it must only see those that are committed.</summary>
@@ -91,15 +100,40 @@ internal sealed class Subscription(SubscriptionRecord record, MultiDcStreamOptio
         var isCareful = Record.Cursor < oneByOneThrough || misses >= MissesUntilAbsent;
         var covered = page.Take(Record.Cursor, isCareful ? 1 : eventsPerDelivery, maxBytes);
         WaitingSince = covered is [var first, ..] ? first.Key.At : null;
-        var wanted = covered.Where(one => IsMeantForSubscriber(one) && filter(Subscriber, one.Event))
-            .Select(static one => new DeliveredEvent(one.Position, one.Event));
+        var wanted = new List<DeliveredEvent>();
+        var decided = 0;
+        Exception? failure = null;
+        try
+        {
+            foreach (var one in covered)
+            {
+                if (IsMeantForSubscriber(one) && filter(Subscriber, one.Event))
+                {
+                    wanted.Add(new(one.Position, one.Event));
+                }
+
+                decided++;
+            }
+        }
+        catch (Exception exception)
+        {
+            failure = exception;
+        }
+
         var delivery = new Delivery(head.Stream, Subscriber, Record.Epoch, Record.Cursor, [.. wanted])
         {
             LostThrough = page.FindLoss(Record.Cursor),
             Parked = Record.Unreported,
             ParkedLater = FindParkedLater(),
         };
-        return new(delivery, covered, now);
+
+        // Whatever precedes an event that the filter cannot decide is delivered first. The next batch then fails at that event.
+        if (failure is not null && decided == 0 && delivery.IsEmpty)
+        {
+            return new(delivery, [covered[0]], now) { FilterFailure = failure };
+        }
+
+        return new(delivery, covered[..decided], now);
     }
 
     /// <summary>Moves the cursor to the event that a slow handler is working on, so that operators see it and can park it.</summary>
@@ -121,6 +155,11 @@ internal sealed class Subscription(SubscriptionRecord record, MultiDcStreamOptio
             return null;
         }
 
+        if (batch.FilterFailure is not null)
+        {
+            return NoteFailure(batch.Covered[0], isAlone: true, reply, now);
+        }
+
         if (!delivery.IsEmpty)
         {
             NotePresence(head, reply.Status, batch.BeganAt, now);
@@ -138,7 +177,9 @@ internal sealed class Subscription(SubscriptionRecord record, MultiDcStreamOptio
                 AdaptDeliverySize(batch, reply.Handled);
                 return null;
             case DeliveryStatus.Failed or DeliveryStatus.Refused when delivery.Events is not []:
-                return NoteFailure(batch, reply, now);
+                oneByOneThrough = Position.Max(oneByOneThrough, delivery.Events[^1].Position);
+                var failed = batch.Covered.First(one => one.Position == delivery.Events[reply.Handled].Position);
+                return NoteFailure(failed, isAlone: delivery.Events.Length == 1, reply, now);
             default:
                 failedAt = null;
                 RetryLater(now);
@@ -206,6 +247,10 @@ internal sealed class Subscription(SubscriptionRecord record, MultiDcStreamOptio
             Events = last.Start.Events + last.Index + 1,
             Bytes = hasCaughtUp ? head.Bytes : Math.Min(bytes, head.Bytes),
         };
+        if (suspect <= last.Position)
+        {
+            suspect = default;
+        }
     }
 
     private void NotePresence(StreamHead head, DeliveryStatus status, TimeSpan beganAt, TimeSpan now)
@@ -235,13 +280,11 @@ internal sealed class Subscription(SubscriptionRecord record, MultiDcStreamOptio
     }
 
     // Only the time between two failures of the handler counts, so that no outage turns an event into poison.
-    private StreamRequest.Park? NoteFailure(Batch batch, DeliveryReply reply, TimeSpan now)
+    private StreamRequest.Park? NoteFailure(StoredEvent failed, bool isAlone, DeliveryReply reply, TimeSpan now)
     {
-        var sent = batch.Delivery.Events;
-        oneByOneThrough = Position.Max(oneByOneThrough, sent[^1].Position);
-        if (suspect != sent[reply.Handled].Position)
+        if (suspect != failed.Position)
         {
-            suspect = sent[reply.Handled].Position;
+            suspect = failed.Position;
             failedFor = TimeSpan.Zero;
             failedAt = null;
         }
@@ -258,8 +301,8 @@ internal sealed class Subscription(SubscriptionRecord record, MultiDcStreamOptio
 
         // A deployment gets one timeout to bring a missing event type, and not one for each event of a backlog.
         var isKnownUnreadable = reply.IsUnreadable && now - parkedUnreadableAt < options.PoisonTimeout;
-        var isPoison = failedFor >= options.PoisonTimeout || isKnownUnreadable;
-        if (!options.ParkPoisonEvents || sent.Length > 1 || !isPoison || suspect <= Record.Cursor)
+        var isPoison = IsBlocked || (IsFailing && isKnownUnreadable);
+        if (!options.ParkPoisonEvents || !isAlone || !isPoison)
         {
             return null;
         }
@@ -269,7 +312,7 @@ internal sealed class Subscription(SubscriptionRecord record, MultiDcStreamOptio
             parkedUnreadableAt = now;
         }
 
-        return new(Subscriber.Id, Record.Epoch, batch.Covered.First(one => one.Position == suspect), reply.Error);
+        return new(Subscriber.Id, Record.Epoch, failed, reply.Error);
     }
 
     private void PauseAfter(TimeSpan trouble, TimeSpan now) =>

@@ -34,8 +34,8 @@ public static class MultiDcStreamExtensions
     /// </para>
     /// <para>
     /// Defaults: the application name, keyspace and connection of global grains, which default to those of the default grain storage.
-    /// Events can be replayed for one hour. Producers wait when a subscriber is 64 MiB behind, and an event whose handler keeps throwing is
-    /// parked after one minute. This call does not make your own grains global.
+    /// Events can be replayed for one hour. Producers wait when a subscriber is 64 MiB behind, and an event whose handler throws is retried
+    /// until it succeeds. No event is deleted before its delivery. This call does not make your own grains global.
     /// </para>
     /// </remarks>
     /// <example>

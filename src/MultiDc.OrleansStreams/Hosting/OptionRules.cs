@@ -47,7 +47,7 @@ internal static class OptionRules
         var times = new Dictionary<string, TimeSpan>
         {
             [nameof(options.Retention)] = options.Retention,
-            [nameof(options.AbsentSubscriberRetention)] = options.AbsentSubscriberRetention,
+            [nameof(options.AbsentSubscriberRetention)] = options.ExpiresUndeliveredEvents ? options.AbsentSubscriberRetention : default,
             [nameof(options.PoisonTimeout)] = options.PoisonTimeout,
             [nameof(options.IdleTimeout)] = options.IdleTimeout,
         };

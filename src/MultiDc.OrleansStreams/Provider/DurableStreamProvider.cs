@@ -7,7 +7,6 @@ using MultiDc.OrleansStreams.Core;
 using MultiDc.OrleansStreams.Runtime;
 using MultiDc.OrleansStreams.Storage;
 using Orleans.Configuration;
-using Orleans.Serialization;
 using Orleans.Streams;
 using Orleans.Streams.Core;
 using Orleans.Streams.Filtering;
@@ -31,7 +30,7 @@ internal sealed class DurableStreamProvider : IStreamProvider, IStreamSubscripti
         Context = new(name, services.OptionsOf<MultiDcStreamOptions>(name), services.GetRequiredService<StreamMetrics>(), logger);
         Context.Metrics.Observe(Context);
         Cluster = services.GetRequiredService<IOptions<ClusterOptions>>().Value.ClusterId;
-        Codec = new(services.GetRequiredService<Serializer>(), logger);
+        Codec = new(services);
         Filter = services.GetKeyedService<IStreamFilter>(name);
         Caller = new(new GrainTransport(this), messaging.ResponseTimeout, Context.Time);
         Publisher = new(Caller, Context);

@@ -3,7 +3,7 @@ using System.Diagnostics;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.DependencyInjection;
 using MultiDc.OrleansProviders.GlobalGrains;
 using MultiDc.OrleansStreams.Core;
 using MultiDc.OrleansStreams.Runtime;
@@ -17,7 +17,7 @@ using Orleans.Serialization.WireProtocol;
 namespace MultiDc.OrleansStreams.Provider;
 
 /// <summary>Converts items to events and back, together with the request context and the trace of their producer.</summary>
-internal sealed class EventCodec(Serializer serializer, ILogger logger)
+internal sealed class EventCodec(IServiceProvider services)
 {
     // These describe the producer's own call. Its call chain, for example, must not let the consumer's calls interleave.
     private static readonly string[] KeysOfCall = ["#CCR", "traceparent", "tracestate", IPlacementDirector.PlacementHintKey];
@@ -30,7 +30,8 @@ internal sealed class EventCodec(Serializer serializer, ILogger logger)
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 
-    private readonly ConcurrentDictionary<(string Stored, Type Read), bool> renames = new();
+    private readonly Serializer serializer = services.GetRequiredService<Serializer>();
+    private readonly ConcurrentDictionary<Type, MovedTypes> movedByItemType = new();
 
     public static Activity? StartPublishing(StreamName stream) =>
         Describe(GlobalGrainMetrics.Spans.StartActivity("stream publish", ActivityKind.Producer), stream);
@@ -57,41 +58,36 @@ internal sealed class EventCodec(Serializer serializer, ILogger logger)
             .ToDictionary();
         var context = entries.Count == 0 ? [] : serializer.SerializeToArray(entries);
         var trace = Activity.Current is { IdFormat: ActivityIdFormat.W3C } span ? span.Id : null;
-        return [.. items.Select(item => new StreamEvent(PayloadOf(item), context, trace))];
+        return [.. items.Select(item => new StreamEvent(serializer.SerializeToArray<object?>(item), context, trace))];
     }
 
-    /// <exception cref="UnreadableEventException">The event is not a <typeparamref name="T"/>, or this process lacks its type.</exception>
+    /// <exception cref="UnreadableEventException">The event is not a <typeparamref name="T"/>, or this process lacks a type.</exception>
     public T ItemOf<T>(StreamEvent stored)
     {
-        Exception? failure = null;
-        var isKnown = true;
+        var moved = NamesOnlyKnownTypes(stored.Payload)
+            ? null
+            : movedByItemType.GetOrAdd(typeof(T), static (type, services) => new(services, type), services);
         try
         {
-            isKnown = HasKnownType(stored.Payload);
-            if (isKnown)
-            {
-                return (T)serializer.Deserialize<object>(stored.Payload)!;
-            }
-
-            if (TryReadRenamed<T>(stored.Payload, out var item))
-            {
-                ReportRename(EventPayload.TypeNameOf(stored.Payload), typeof(T));
-                return item;
-            }
+            return (T)(moved?.Serializer ?? serializer).Deserialize<object>(stored.Payload)!;
         }
-        catch (Exception exception)
+        catch (Exception failure)
         {
-            failure = exception;
-            isKnown &= exception is not TypeLoadException;
-        }
+            var type = EventPayload.TypeNameOf(stored.Payload);
+            var missing = moved?.FindMissingIn(stored.Payload);
+            if (missing is null && failure is not TypeLoadException)
+            {
+                throw new UnreadableEventException(
+                    $"The event has the type '{type}', which cannot be read as {typeof(T)}. Subscribe with a type that covers all events "
+                    + "of the stream, and do not change the types of its members.",
+                    failure);
+            }
 
-        var type = EventPayload.TypeNameOf(stored.Payload);
-        var problem = isKnown
-            ? $"The event has the type '{type}', which cannot be read as {typeof(T)}. Subscribe with a type that covers all events of "
-                + "the stream, and do not change the types of its members."
-            : $"The event has the type '{type}', which this process lacks. If the type is new, deploy it to all consumers. If you have "
-                + "renamed or moved it, give it its former name in an [Alias] attribute.";
-        throw new UnreadableEventException($"{problem} Then run 'multidc streams retry'.", failure);
+            throw new UnreadableEventException(
+                $"The event has the type '{type}', and this process lacks '{missing ?? type}'. If the type is new, deploy it to all "
+                + "consumers. If you have renamed it, give it its former full name in an [Alias] attribute.",
+                failure);
+        }
     }
 
     public string Describe(StreamEvent stored) => JsonSerializer.Serialize(ItemOf<object>(stored), ForOperators);
@@ -102,62 +98,33 @@ internal sealed class EventCodec(Serializer serializer, ILogger logger)
     private static Activity? Describe(Activity? span, StreamName stream) =>
         span?.SetTag("messaging.system", "multidc").SetTag("messaging.destination.name", stream.Text);
 
-    private byte[] PayloadOf<T>(T item)
-    {
-        var payload = serializer.SerializeToArray<object?>(item);
-        if (item?.GetType() == typeof(T))
-        {
-            EventPayload.MarkAsOwnType(payload);
-        }
-
-        return payload;
-    }
-
-    private void ReportRename(string stored, Type read)
-    {
-        if (renames.TryAdd((stored, read), true))
-        {
-            logger.ReadAsRenamed(stored, read);
-        }
-    }
-
-    private bool HasKnownType(byte[] payload)
+    // Orleans reads a type that it cannot find as the type that it expects, also in a member or in an element of a collection.
+    private bool NamesOnlyKnownTypes(byte[] payload)
     {
         using var session = serializer.SessionPool.GetSession();
         var reader = Reader.Create(payload, session);
-        var header = reader.ReadFieldHeader();
-        return header.FieldType is not null || header.SchemaType == SchemaType.Expected;
-    }
-
-    // Orleans reads an unknown type as the expected one. That is right after a rename, but would cut off the members of a new subtype.
-    private bool TryReadRenamed<T>(byte[] payload, out T item)
-    {
-        item = default!;
-        if (!EventPayload.IsOfOwnType(payload) || typeof(T).IsAbstract || typeof(T) == typeof(object))
+        try
         {
+            while (reader.Position < payload.Length)
+            {
+                var field = reader.ReadFieldHeader();
+                if (field is { WireType: not WireType.Extended, SchemaType: SchemaType.Encoded, FieldType: null })
+                {
+                    return false;
+                }
+
+                if (field.WireType != WireType.TagDelimited)
+                {
+                    reader.SkipField(field);
+                }
+            }
+
+            return true;
+        }
+        catch (Exception)
+        {
+            // An assembly is missing, or a custom codec has its own layout. The careful reader handles both, and reports anything else.
             return false;
         }
-
-        item = serializer.Deserialize<T>(payload)!;
-        return CountBaseSections(payload) == CountBaseSections(serializer.SerializeToArray(item));
-    }
-
-    private int CountBaseSections(byte[] payload)
-    {
-        using var session = serializer.SessionPool.GetSession();
-        var reader = Reader.Create(payload, session);
-        var sections = 0;
-        if (reader.ReadFieldHeader().WireType != WireType.TagDelimited)
-        {
-            return sections;
-        }
-
-        for (var field = reader.ReadFieldHeader(); !field.IsEndObject; field = reader.ReadFieldHeader())
-        {
-            sections += field.IsEndBaseFields ? 1 : 0;
-            reader.SkipField(field);
-        }
-
-        return sections;
     }
 }

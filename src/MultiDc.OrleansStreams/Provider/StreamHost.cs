@@ -12,13 +12,17 @@ internal sealed class StreamHost(StreamName name, Ownership ownership, DurableSt
 {
     private readonly StreamId id = name.Id;
     private GrainBindings[]? classes;
-    private Subscriber[] found = [];
+    private ImplicitMatches found = new([], null);
 
     public bool IsOwner => ownership.IsValid;
 
     public TimeSpan ProgressPeriod => provider.Caller.Timeout / 2;
 
-    public IReadOnlyList<Subscriber> ImplicitSubscribers
+    public IReadOnlyList<Subscriber> ImplicitSubscribers => Matches.Subscribers;
+
+    public string? UndecidedClass => Matches.UndecidedClass;
+
+    private ImplicitMatches Matches
     {
         get
         {
@@ -46,18 +50,8 @@ internal sealed class StreamHost(StreamName name, Ownership ownership, DurableSt
         }
     }
 
-    public bool ShouldDeliver(Subscriber subscriber, StreamEvent candidate)
-    {
-        try
-        {
-            return provider.Filter?.ShouldDeliver(id, provider.Codec.ItemOf<object>(candidate), subscriber.FilterData) ?? true;
-        }
-        catch (Exception exception)
-        {
-            provider.Context.Logger.FilterFailed(exception, name);
-            return true;
-        }
-    }
+    public bool ShouldDeliver(Subscriber subscriber, StreamEvent candidate) =>
+        provider.Filter?.ShouldDeliver(id, provider.Codec.ItemOf<object>(candidate), subscriber.FilterData) ?? true;
 
     public string? Describe(StreamEvent parked)
     {

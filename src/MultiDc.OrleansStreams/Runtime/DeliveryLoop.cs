@@ -78,10 +78,9 @@ internal sealed class DeliveryLoop(StreamLoop stream, Subscription subscription,
     private async Task DeliverAsync(Batch batch)
     {
         var subscriber = subscription.Subscriber;
-        var reply = batch.Delivery.IsEmpty
-            ? new(DeliveryStatus.Handled)
-            : await new DeliveryCall(stream, subscription, host, batch).RunAsync();
+        var reply = FindLocalOutcome(batch) ?? await new DeliveryCall(stream, subscription, host, batch).RunAsync();
         var wasAbsent = subscription.Record.IsAbsent;
+        var wasBlocked = subscription.IsBlocked;
         var park = State.Acknowledge(subscription, batch, reply, stream.Elapsed);
         Provider.Metrics.Delivered.Add(reply.Handled, Provider.Tag);
         if (reply.WasTaken && batch.Delivery.LostThrough is { } lost)
@@ -101,6 +100,26 @@ internal sealed class DeliveryLoop(StreamLoop stream, Subscription subscription,
         {
             await ParkAsync(park with { Content = host.Describe(park.Poison.Event) });
         }
+        else if (!wasBlocked && subscription.IsBlocked)
+        {
+            Provider.Logger.Blocked(subscriber.Consumer, stream.Name, subscriber.Id, reply.Error);
+        }
+    }
+
+    // Null if the consumer must be called.
+    private DeliveryReply? FindLocalOutcome(Batch batch)
+    {
+        if (batch.FilterFailure is not { } failure)
+        {
+            return batch.Delivery.IsEmpty ? new(DeliveryStatus.Handled) : null;
+        }
+
+        var level = subscription.IsFailing ? LogLevel.Debug : LogLevel.Warning;
+        Provider.Logger.FilterFailed(level, failure, stream.Name, subscription.Subscriber.Consumer);
+        return new(DeliveryStatus.Refused, Error: StreamLimits.Shorten(failure.ToString()))
+        {
+            IsUnreadable = failure is UnreadableEventException,
+        };
     }
 
     private async Task ParkAsync(StreamRequest.Park park)

@@ -17,6 +17,7 @@ internal sealed class GrainOutbox(GrainId grain, ulong claim, StreamKeyspace key
     private const int MaxBytesPerWrite = 1_010_000;
 
     private readonly ulong claim = claim;
+    private readonly List<string> states = new(capacity: 1);
     private ulong revision = claim;
     private long sequence;
     private int writesInProgress;
@@ -85,6 +86,17 @@ internal sealed class GrainOutbox(GrainId grain, ulong claim, StreamKeyspace key
 
     public void OnRead(string stateKey)
     {
+        if (!states.Contains(stateKey))
+        {
+            states.Add(stateKey);
+        }
+
+        // The discarded events may describe a change of another state, which must not be stored without them.
+        if (IsInUse && Unwritten.Count > 0)
+        {
+            lockedStates = [.. states.Union(lockedStates ?? [])];
+        }
+
         lockedStates?.Remove(stateKey);
         failedStates?.Remove(stateKey);
         if (IsInUse)
@@ -153,7 +165,8 @@ internal sealed class GrainOutbox(GrainId grain, ulong claim, StreamKeyspace key
         if (lockedStates?.Contains(change.Key) == true)
         {
             throw new InconsistentStateException(
-                $"The state '{change.Key}' was not changed, because an earlier write with stream events has failed. Read the state again.");
+                $"The state '{change.Key}' was not changed, because an earlier write with stream events has failed, or reading another "
+                + "state has discarded such events. Read the state again.");
         }
 
         try

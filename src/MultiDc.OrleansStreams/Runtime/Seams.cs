@@ -23,6 +23,7 @@ internal interface IStreamHost : IDeployment
     /// <summary>How long a delivery may take before the consumer is asked for its progress.</summary>
     TimeSpan ProgressPeriod { get; }
 
+    /// <summary>Runs the application's stream filter, which may throw.</summary>
     bool ShouldDeliver(Subscriber subscriber, StreamEvent candidate);
 
     /// <summary>Makes one attempt, which stays open while the handler runs. A failure is a reply, not an exception.</summary>

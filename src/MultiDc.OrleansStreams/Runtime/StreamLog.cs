@@ -27,8 +27,8 @@ internal static partial class StreamLog
     [LoggerMessage(EventId = 6706, Message = "The handler of {Consumer} for stream {Stream} has failed")]
     public static partial void HandlerFailed(this ILogger logger, LogLevel level, Exception exception, string consumer, StreamName stream);
 
-    [LoggerMessage(6707, LogLevel.Warning, "The filter of stream {Stream} has failed, so the event is delivered")]
-    public static partial void FilterFailed(this ILogger logger, Exception exception, StreamName stream);
+    [LoggerMessage(EventId = 6707, Message = "The filter of stream {Stream} has failed for {Consumer}, so its event will be retried")]
+    public static partial void FilterFailed(this ILogger logger, LogLevel level, Exception exception, StreamName stream, string consumer);
 
     [LoggerMessage(6708, LogLevel.Warning, "The implicit subscription of grain type {Type} does not apply to stream {Stream}: {Reason}")]
     public static partial void NotMapped(this ILogger logger, GrainType type, StreamName stream, string reason);
@@ -48,7 +48,7 @@ internal static partial class StreamLog
     [LoggerMessage(
         6712, LogLevel.Warning,
         "Stream {Stream} has deleted events up to {Token} that {Count} absent subscribers, such as {Consumer}, had not received. "
-        + "They are told when they return. To keep such events, raise AbsentSubscriberRetention or set WaitForAbsentSubscribers")]
+        + "They are told when they return. To keep such events, set neither AbsentSubscriberRetention nor WaitForAbsentSubscribers")]
     public static partial void DeletedForAbsent(this ILogger logger, StreamName stream, Position token, int count, string consumer);
 
     [LoggerMessage(
@@ -64,10 +64,16 @@ internal static partial class StreamLog
     public static partial void NotRecorded(this ILogger logger, LogLevel level, string type, string reason);
 
     [LoggerMessage(
-        6715, LogLevel.Warning,
-        "Events of the unknown type {Stored} are read as {Read}, which is right only if that type was renamed. "
-        + "If it was not, make all producers of the stream use its consumers' type in GetStream")]
-    public static partial void ReadAsRenamed(this ILogger logger, string stored, Type read);
+        6730, LogLevel.Warning,
+        "Subscriber {Consumer} of stream {Stream} keeps failing on an event, so its later events wait. Fix the cause, or run "
+        + "'multidc streams park' with '--subscription {Subscription}' to set the event aside: {Error}")]
+    public static partial void Blocked(this ILogger logger, string consumer, StreamName stream, Guid subscription, string error);
+
+    [LoggerMessage(
+        6731, LogLevel.Warning,
+        "This silo cannot tell whether grain type {Type} subscribes to stream {Stream}, so the stream keeps its events. Deploy the type's "
+        + "predicate or id mapper to all silos, or run 'multidc streams unsubscribe' with --class: {Reason}")]
+    public static partial void Undecided(this ILogger logger, GrainType type, StreamName stream, string reason);
 
     /// <summary>An outage affects all streams at once, and the silo reports it elsewhere.</summary>
     public static LogLevel LevelOf(Exception exception) => Outages.IsOutage(exception) ? LogLevel.Debug : LogLevel.Warning;

@@ -27,6 +27,9 @@ internal sealed class StreamMetrics
         meter.CreateObservableGauge(
             "multidc.orleans.streams.lag", () => Measure(LagOf), "s", "The age of the oldest undelivered event of the active streams.");
         meter.CreateObservableGauge(
+            "multidc.orleans.streams.blocked", () => Measure(static one => one.Lags.Sum(static lag => lag.Value.Blocked)), "{subscription}",
+            "Subscriptions that wait at an event whose delivery keeps failing.");
+        meter.CreateObservableGauge(
             "multidc.orleans.streams.absent", () => Measure(static one => one.StreamsWithAbsentSubscribers), "{stream}",
             "Inactive streams that have events for an absent subscriber. One silo reports them all.");
         meter.CreateObservableGauge("multidc.orleans.streams.buffered", MeasureBuffers, "By", "Events in the buffers of this process.");

@@ -9,12 +9,10 @@ namespace MultiDc.OrleansStreams.Storage;
 
 /// <summary>
 /// Reads what a serialized item says about itself, without the application's types. The item is one field of Orleans' format, whose header
-/// names the type. The field's id is the payload's version: 1 if the item has exactly the type of the producer's stream, and 0 if it has
-/// another type, or if release 0.5.0 wrote it. Orleans ignores that id.
+/// names the type. The field's id is 0, or 1 in some events of release 0.6.0, and has no effect.
 /// </summary>
 internal static class EventPayload
 {
-    private const uint OfOwnType = 1;
     private const int TypeHeaderBytes = 1 + sizeof(int);
 
     private static readonly Lazy<WellKnownTypeCollection> WellKnown = new(static () =>
@@ -22,10 +20,6 @@ internal static class EventPayload
         using var services = new ServiceCollection().AddSerializer().BuildServiceProvider();
         return services.GetRequiredService<WellKnownTypeCollection>();
     });
-
-    public static void MarkAsOwnType(byte[] payload) => payload[0] = new Tag(payload[0]) { FieldIdDelta = OfOwnType };
-
-    public static bool IsOfOwnType(byte[] payload) => payload is [var tag, ..] && new Tag(tag).FieldIdDelta == OfOwnType;
 
     /// <summary>The name or alias under which the item's type was stored.</summary>
     public static string TypeNameOf(byte[] payload) => ReadHeader(payload, out _);

@@ -1,4 +1,6 @@
+using System.Diagnostics.Metrics;
 using MultiDc.OrleansStreams.Core;
+using MultiDc.OrleansStreams.Operations;
 
 namespace MultiDc.OrleansStreams.Tests.Clusters;
 
@@ -19,7 +21,7 @@ public sealed class BacklogTests(VariedWorld world)
         await world.ExpectAsync(other, FullBacklog);
 
         var waiting = stream.In("eu").OnNextAsync("waiting");
-        await ExpectFullAsync(stream);
+        await ExpectFullAsync(stream, @"its subscriber .+ is \d+ bytes behind, and MaxBacklogBytes is 10000");
         release.SetResult();
 
         await waiting;
@@ -27,7 +29,7 @@ public sealed class BacklogTests(VariedWorld world)
     }
 
     [Fact]
-    public async Task An_absent_subscriber_loses_only_what_exceeds_the_backlog_and_is_told()
+    public async Task Without_WaitForAbsentSubscribers_a_subscriber_loses_what_exceeds_the_backlog_and_is_told()
     {
         using var readings = new MeterReadings(static instrument => instrument.Name == "multidc.orleans.streams.gaps");
         var stream = new TestStream(world, "quick");
@@ -45,30 +47,46 @@ public sealed class BacklogTests(VariedWorld world)
     }
 
     [Fact]
-    public async Task With_WaitForAbsentSubscribers_producers_wait_and_nothing_is_lost()
+    public async Task An_absent_subscriber_loses_nothing_and_stops_producers_only_at_its_own_limit()
     {
         var stream = new TestStream(world, "strict");
         var listener = await FillBacklogOfAbsentListenerAsync(stream);
+        var large = new string('y', (StreamLimits.AbsentBacklogFactor - 1) * FullBacklog.Length);
 
-        await ExpectFullAsync(stream);
+        await stream.In("eu").OnNextAsync(large);
+        await ExpectFullAsync(stream, $"its absent subscriber clusterlistener:{stream.Key} is .* unsubscribe");
         await listener.SetAbsentAsync(false);
         await stream.In("eu").OnNextAsync("last");
 
-        await world.ExpectAtLeastOnceAsync(stream.Key, "first in us", $"{FullBacklog} in us", "last in us");
+        await world.ExpectAtLeastOnceAsync(stream.Key, "first in us", $"{FullBacklog} in us", $"{large} in us", "last in us");
     }
 
-    [Fact]
-    public async Task Without_ParkPoisonEvents_a_failing_event_is_retried_until_it_succeeds()
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_failing_event_is_reported_and_retried_until_it_succeeds_or_an_operator_parks_it(bool parks)
     {
         var stream = new TestStream(world, "strict");
         await stream.AddListenerAsync("us");
+        var id = (await stream.LoadAsync()).Subscriptions[0].Subscriber.Id;
 
         // With this provider's PoisonTimeout, the second failure would park the event.
         await stream.In("eu").OnNextBatchAsync(["poison", "after"]);
         await world.UntilAsync(() => world.Journal[Listener.FailuresOf(stream.Key)].Length >= 5 || world.Journal[stream.Key] is not []);
-        await Listener.CureAsync(world.Journal, stream.Key);
+        Assert.Empty(world.Journal[stream.Key]);
+        Assert.Contains(world.Log.Of(6730), line => line.Contains($"--subscription {id}") && line.Contains("It is poison."));
+        await world.UntilAsync(() => CountBlocked() == 1);
 
-        await world.ExpectAtLeastOnceAsync(stream.Key, "poison in us", "after in us");
+        if (parks)
+        {
+            await new StuckEvents(world.Keyspace, TestStream.Keys, TimeProvider.System).ParkAsync(stream.Name, id, false, default);
+            await world.ExpectAtLeastOnceAsync(stream.Key, nameof(StreamEventDeliveryFailureException), "after in us");
+        }
+        else
+        {
+            await Listener.CureAsync(world.Journal, stream.Key);
+            await world.ExpectAtLeastOnceAsync(stream.Key, "poison in us", "after in us");
+        }
+
+        await world.UntilAsync(() => CountBlocked() == 0);
     }
 
     [Fact]
@@ -94,10 +112,18 @@ public sealed class BacklogTests(VariedWorld world)
         return listener;
     }
 
-    private static async Task ExpectFullAsync(TestStream stream)
+    private static async Task ExpectFullAsync(TestStream stream, string pattern)
     {
         var refusal = Assert.IsType<StreamRejectedException>((await stream.TryPublishAsync("refused")).ToException(stream.Name));
         Assert.Equal(StreamRejectionReason.Full, refusal.Reason);
-        Assert.Matches(@"its subscriber .+ is \d+ bytes behind, and MaxBacklogBytes is 10000", refusal.Message);
+        Assert.Matches(pattern, refusal.Message);
+    }
+
+    private double CountBlocked()
+    {
+        object[] own = [world["eu"].GetRequiredService<IMeterFactory>(), world["us"].GetRequiredService<IMeterFactory>()];
+        using var gauge = new MeterReadings(one => own.Contains(one.Meter.Scope) && one.Name == "multidc.orleans.streams.blocked");
+        gauge.Observe();
+        return gauge.Sum;
     }
 }

@@ -80,3 +80,39 @@ public sealed class WriterWithoutState : Grain, IWriterWithoutState
         return Task.CompletedTask;
     }
 }
+
+public interface IWriterWithTwoStates : IGrainWithStringKey
+{
+    Task AddAsync(IAsyncStream<string> stream, string item, bool readsOther, bool readsOwn);
+
+    Task<int> CountAsync();
+}
+
+public sealed class WriterWithTwoStates(
+    [PersistentState("own")] IPersistentState<OutboxWriterState> own, [PersistentState("other")] IPersistentState<OutboxWriterState> other)
+    : Grain, IWriterWithTwoStates
+{
+    public async Task AddAsync(IAsyncStream<string> stream, string item, bool readsOther, bool readsOwn)
+    {
+        await own.WriteStateAsync();
+        stream.PublishWithNextWrite(item);
+        own.State.Count++;
+        if (readsOther)
+        {
+            await other.ReadStateAsync();
+        }
+
+        if (readsOwn)
+        {
+            await own.ReadStateAsync();
+        }
+
+        await own.WriteStateAsync();
+    }
+
+    public async Task<int> CountAsync()
+    {
+        await own.ReadStateAsync();
+        return own.State.Count;
+    }
+}

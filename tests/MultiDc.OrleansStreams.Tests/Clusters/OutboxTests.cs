@@ -109,6 +109,18 @@ public sealed class OutboxTests(World world)
     }
 
     [Fact]
+    public async Task A_change_is_not_stored_without_the_events_that_reading_another_state_has_discarded()
+    {
+        var grain = world.Grain<IWriterWithTwoStates>("eu", World.NewKey());
+
+        await grain.AddAsync(stream.In("eu"), "undone", readsOther: true, readsOwn: true);
+        await Assert.ThrowsAsync<Orleans.Storage.InconsistentStateException>(
+            () => grain.AddAsync(stream.In("eu"), "discarded", readsOther: true, readsOwn: false));
+
+        Assert.Equal(0, await grain.CountAsync());
+    }
+
+    [Fact]
     public async Task A_caller_without_state_is_refused()
     {
         var grain = world.Grain<IWriterWithoutState>("eu", stream.Key);

@@ -8,15 +8,17 @@ public sealed class VariedWorld : World
         base.ConfigureSilo(silo);
         silo.AddMultiDcStreams("strict", static options =>
         {
-            options.ParkPoisonEvents = false;
-            options.WaitForAbsentSubscribers = true;
             options.MaxBacklogBytes = 10_000;
-            options.Retention = options.AbsentSubscriberRetention = options.PoisonTimeout = options.AbsenceTimeout = TimeSpan.Zero;
+            options.Retention = options.PoisonTimeout = options.AbsenceTimeout = TimeSpan.Zero;
 
             // Otherwise the periodic scan would hide a missing wake-up.
             options.ScanPeriod = TimeSpan.FromHours(1);
         });
-        silo.AddMultiDcStreams("measured", static options => options.PoisonTimeout = TimeSpan.Zero);
+        silo.AddMultiDcStreams("measured", static options =>
+        {
+            options.ParkPoisonEvents = true;
+            options.PoisonTimeout = TimeSpan.Zero;
+        });
         silo.AddMultiDcStreams("expiring", static options => options.ClientTimeout = TimeSpan.FromMilliseconds(200));
         foreach (var index in IndexedWriter.Indexes)
         {

@@ -30,6 +30,8 @@ public sealed class ClusterChoiceTests
     {
         public IReadOnlyList<Subscriber> ImplicitSubscribers => [];
 
+        public string? UndecidedClass => null;
+
         public bool IsClusterRunning(string cluster) => running.Contains(cluster);
 
         public bool IsInOwnCluster(Subscriber implicitSubscriber) => true;

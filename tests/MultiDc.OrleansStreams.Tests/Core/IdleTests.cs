@@ -25,6 +25,8 @@ public sealed class IdleTests
     {
         public IReadOnlyList<Subscriber> ImplicitSubscribers => [];
 
+        public string? UndecidedClass => null;
+
         public bool IsClusterRunning(string cluster) => true;
 
         public bool IsInOwnCluster(Subscriber implicitSubscriber) => true;

@@ -80,7 +80,7 @@ public sealed class DeploymentWorld : World
     private static void Shorten(MultiDcStreamOptions options)
     {
         options.Retention = TimeSpan.Zero;
-        options.AbsentSubscriberRetention = TimeSpan.FromSeconds(3);
+        options.ParkPoisonEvents = true;
         options.EmptyStreamRetention = TimeSpan.FromMinutes(10);
         options.PoisonTimeout = options.AbsenceTimeout = options.ClaimCheckPeriod = TimeSpan.FromMilliseconds(300);
         options.IdleTimeout = options.ScanPeriod = TimeSpan.FromSeconds(1);
@@ -90,11 +90,11 @@ public sealed class DeploymentWorld : World
     }
 
     private static void ConfigureWorker(ISiloBuilder silo) => silo
-        .AddMultiDcStreams("hasty", Shorten)
-        .AddMultiDcStreams("patient", static options =>
+        .AddMultiDcStreams("patient", Shorten)
+        .AddMultiDcStreams("hasty", static options =>
         {
             Shorten(options);
-            options.WaitForAbsentSubscribers = true;
+            options.AbsentSubscriberRetention = TimeSpan.FromSeconds(3);
         })
         .UseMultiDcGlobalGrains(static options =>
         {

@@ -11,12 +11,12 @@ public sealed class ConfigurationTests(UnstartedHosts hosts) : IClassFixture<Uns
     [Fact]
     public void Silos_and_clients_get_the_provider_from_the_same_section()
     {
-        var settings = Section("Retention=02:00:00", "ParkPoisonEvents=false");
+        var settings = Section("Retention=02:00:00", "ParkPoisonEvents=true");
 
         var options = ProviderOf(hosts.Silo(static _ => { }, settings)).Context.Options;
 
         Assert.Equal(TimeSpan.FromHours(2), options.Retention);
-        Assert.False(options.ParkPoisonEvents);
+        Assert.True(options.ParkPoisonEvents);
         Assert.Equal("events", ProviderOf(hosts.Client(settings)).Name);
     }
 

@@ -62,7 +62,7 @@ public sealed class DevelopmentSiloTests(World world)
         builder.Services.AddSingleton(world.Journal).AddSingleton<IReplicaStore>(_ => new MemoryReplicaStore(disk));
         builder.UseOrleans(static silo => silo.UseLocalhostClustering(World.FreePort(), World.FreePort()).UseMultiDc()
             .AddOutgoingGrainCallFilter<RelayedObserver.Relay>()
-            .AddMultiDcGrainStorageAsDefault().AddMultiDcStreams("events", static options => options.ParkPoisonEvents = false));
+            .AddMultiDcGrainStorageAsDefault().AddMultiDcStreams("events"));
         configure?.Invoke(builder.Services);
         using var host = builder.Build();
         await host.StartAsync();

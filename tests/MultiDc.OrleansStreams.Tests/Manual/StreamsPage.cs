@@ -41,13 +41,6 @@ internal static class StreamsPage
         await orders.SubscribeAsync((amount, token) => Console.Out.WriteLineAsync($"Replayed {amount}"), MultiDcStreams.Beginning);
         #endregion
     }
-
-    public static void WaitForAbsentSubscribers(ISiloBuilder silo)
-    {
-        #region An option
-        silo.AddMultiDcStreams("events", options => options.WaitForAbsentSubscribers = true);
-        #endregion
-    }
 }
 
 #region A consumer

@@ -19,12 +19,20 @@ public sealed class ContentTests(ScenarioWorld world)
         await world.ExpectAsync(blue.Key, "blue 1", "blue 2");
     }
 
-    [Theory, OnBoth]
-    public async Task A_filter_that_throws_lets_the_event_pass(string provider)
+    // Orleans' providers deliver such an event.
+    [Fact]
+    public async Task A_filter_that_throws_holds_its_subscription_until_it_can_decide()
     {
-        var stream = world.NewStream(provider);
+        var stream = world.NewStream(ScenarioWorld.Ours);
+        var key = stream.StreamId.GetKeyAsString();
+        var inbox = await Inbox.SubscribeAsync(world.NewGrain(), stream, filter: "red");
 
-        await world.ExchangeAsync(world.NewGrain(), stream, await Inbox.SubscribeAsync(world.NewGrain(), stream, filter: "broken"));
+        await stream.OnNextBatchAsync(["red 1", "blue, unsure", "red, unsure", "red 2"]);
+
+        await world.UntilAsync(() => world.Log.Of(6707).Any(line => line.Contains(key, StringComparison.Ordinal)));
+        await world.ExpectAsync(inbox.Key, "red 1");
+        await world.Journal.AddAsync($"{key}/repaired", true);
+        await world.ExpectAsync(inbox.Key, "red 1", "red, unsure", "red 2");
     }
 
     [Theory, OnBoth("grain", "client"), OnBoth("client", "grain")]

@@ -98,11 +98,17 @@ public sealed class ScenarioWorld : World
     /// <summary>Later calls reach a new activation.</summary>
     public async Task DeactivateAsync(GrainId grain) => await Grains.GetGrain<IGrainManagementExtension>(grain).DeactivateOnIdle();
 
-    private sealed class PrefixFilter : IStreamFilter
+    private sealed class PrefixFilter(Journal journal) : IStreamFilter
     {
-        public bool ShouldDeliver(StreamId streamId, object item, string? filterData) => filterData == "broken"
-            ? throw new InvalidOperationException("The filter is broken.")
-            : $"{item}".StartsWith(filterData ?? "", StringComparison.Ordinal);
+        public bool ShouldDeliver(StreamId streamId, object item, string? filterData)
+        {
+            if ($"{item}".EndsWith("unsure", StringComparison.Ordinal) && journal[$"{streamId.GetKeyAsString()}/repaired"] is [])
+            {
+                throw new InvalidOperationException("The filter is broken.");
+            }
+
+            return $"{item}".StartsWith(filterData ?? "", StringComparison.Ordinal);
+        }
     }
 }
 

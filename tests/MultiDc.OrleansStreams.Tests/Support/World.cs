@@ -13,7 +13,8 @@ namespace MultiDc.OrleansStreams.Tests.Support;
 
 /// <summary>
 /// The clusters eu and us over MultiDc in memory, with one silo each, and "client", a client of eu. The provider "events" has the default
-/// options, and "quick" has short times. A global grain's key such as "us/7" names its home. Leases never expire.
+/// options, and "quick" has short times, parks events and waits for no absent subscriber. A global grain's key such as "us/7" names its
+/// home. Leases never expire.
 /// </summary>
 public class World : IAsyncLifetime
 {
@@ -156,6 +157,8 @@ public class World : IAsyncLifetime
     {
         options.Retention = TimeSpan.Zero;
         options.MaxBacklogBytes = 10_000;
+        options.WaitForAbsentSubscribers = false;
+        options.ParkPoisonEvents = true;
         options.PoisonTimeout = options.AbsenceTimeout = TimeSpan.FromMilliseconds(200);
         options.IdleTimeout = options.ScanPeriod = TimeSpan.FromSeconds(1);
     }

@@ -96,9 +96,26 @@ internal sealed class CommitChecks(StreamWorld world, StreamLedger stream, Model
             }
         }
 
+        foreach (var subscription in stream.Subscriptions.Where(static one => one.Stored is not null))
+        {
+            CheckAbsentBacklog(subscription);
+            subscription.BytesSinceAnswer += record.Size;
+        }
+
         for (var i = 0; i < record.Events.Count; i++)
         {
             stream.Append(stream.EventOf(record.Events[i]), new(record.Key.Last.Number, i));
+        }
+    }
+
+    // Deletions and filters shorten a backlog without an answer, and the subscription of a client expires instead.
+    private void CheckAbsentBacklog(SubscriptionLedger subscription)
+    {
+        if (world.Plan is { WaitForAbsentSubscribers: true, AbsentSubscriberRetention: null }
+            && subscription.Subscriber is { IsClient: false, FilterData: null }
+            && subscription.BytesSinceAnswer >= StreamLimits.AbsentBacklogFactor * world.Plan.MaxBacklogBytes)
+        {
+            world.Report("BackPressure", $"{stream} takes more events, although the absent {subscription} is too far behind");
         }
     }
 
@@ -112,8 +129,9 @@ internal sealed class CommitChecks(StreamWorld world, StreamLedger stream, Model
         foreach (var behind in subscriptions.Where(one => one.Stored!.Cursor < record.Last))
         {
             world.Note("DeletedForAbsent", behind);
-            var isBeyondLimits = MayHaveWaitedTooLong(record) || ReachLimit(stream.History.Where(one => one.Position > record.Last));
-            if (!owner.Missed.Contains(behind) || !isBeyondLimits || world.Plan.WaitForAbsentSubscribers)
+            var later = stream.History.Where(one => one.Position > record.Last);
+            var isTooFarBehind = !world.Plan.WaitForAbsentSubscribers && ReachLimit(later);
+            if (!owner.Missed.Contains(behind) || !(isTooFarBehind || MayHaveWaitedTooLong(record)))
             {
                 world.Report("RetentionKeeps", $"{stream} has deleted {record.Last}, which {behind} still needs");
             }

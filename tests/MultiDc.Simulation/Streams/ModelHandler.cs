@@ -118,7 +118,7 @@ internal sealed class ModelHandler(StreamWorld world, StreamProcess process, Sub
     }
 
     // A stack trace is slow to format, and depends on what the JIT compiler has inlined.
-    private sealed class HandlerException(string message, Exception? cause) : InvalidOperationException(message, cause)
+    internal sealed class HandlerException(string message, Exception? cause) : InvalidOperationException(message, cause)
     {
         public override string ToString() => Message;
     }

@@ -24,6 +24,8 @@ internal sealed class ModelStream : ClaimedActivation, IStreamHost
 
     public IReadOnlyList<Subscriber> ImplicitSubscribers { get; }
 
+    public string? UndecidedClass => null;
+
     public TimeSpan ProgressPeriod => World.Plan.CallTimeout / 2;
 
     /// <summary>The subscribers that this activation has failed to reach, or has found without a handler.</summary>
@@ -59,10 +61,25 @@ internal sealed class ModelStream : ClaimedActivation, IStreamHost
 
         var progress = await World.Orleans.FindProgressAsync(Silo, subscription, delivery.Epoch);
         World.Note(progress.Handled is null ? "NoProgress" : "Progress", this, delivery);
+        if (progress.Handled is not null)
+        {
+            subscription.BytesSinceAnswer = 0;
+        }
+
         return progress;
     }
 
-    public bool ShouldDeliver(Subscriber subscriber, StreamEvent candidate) => stream.EventOf(candidate).Matches(subscriber);
+    public bool ShouldDeliver(Subscriber subscriber, StreamEvent candidate)
+    {
+        var sent = stream.EventOf(candidate);
+        if (sent.BreaksFilterOf(subscriber) && !World.IsHealing)
+        {
+            World.Note("FilterFailed", sent);
+            throw new ModelHandler.HandlerException("a broken filter", null);
+        }
+
+        return sent.Matches(subscriber);
+    }
 
     public async Task<DeliveryReply> DeliverAsync(Delivery delivery)
     {
@@ -74,6 +91,10 @@ internal sealed class ModelStream : ClaimedActivation, IStreamHost
         if (reply.Status is DeliveryStatus.NoHandler or DeliveryStatus.Unreachable)
         {
             NoteMissed(subscription);
+        }
+        else
+        {
+            subscription.BytesSinceAnswer = 0;
         }
 
         return reply;

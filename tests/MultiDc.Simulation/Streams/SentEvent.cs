@@ -20,6 +20,8 @@ internal sealed class SentEvent(StreamLedger stream, int number, string producer
 
     public bool FailsOnce { get; set; }
 
+    public bool BreaksFilters { get; init; }
+
     /// <summary>True if it was published directly, and its producer has not heard that it was not stored.</summary>
     public bool IsOffered { get; set; }
 
@@ -33,6 +35,8 @@ internal sealed class SentEvent(StreamLedger stream, int number, string producer
 
     /// <summary>The application's stream filter.</summary>
     public bool Matches(Subscriber subscriber) => subscriber.FilterData is null || Number % 2 == 0;
+
+    public bool BreaksFilterOf(Subscriber subscriber) => BreaksFilters && subscriber.FilterData is not null;
 
     public override string ToString() => $"event {Number} of {stream} (token {Position})";
 }

@@ -56,6 +56,7 @@ internal sealed class StreamLedger
         {
             IsPoison = canFail && world.Random.OneIn(25),
             FailsOnce = canFail && world.Random.OneIn(25),
+            BreaksFilters = canFail && world.Random.OneIn(8),
         });
         return sent[^1];
     }

@@ -8,6 +8,8 @@ namespace MultiDc.Simulation.Streams;
 /// <summary>One seed: the product's streams run under faults. Then they must deliver all events, take new ones, and clean up.</summary>
 internal sealed class StreamRun(StreamWorld world)
 {
+    private const int SmallBacklogBytes = 100;
+
     // Marks have a resolution of a minute, and each step of a chain may wait for a scan.
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(8);
 
@@ -30,6 +32,11 @@ internal sealed class StreamRun(StreamWorld world)
         {
             await DrainWithBacklogAsync();
             await new FairnessCheck(world, workload).RunAsync();
+        }
+
+        if (world.Plan.MaxBacklogBytes <= SmallBacklogBytes && world.Random.OneIn(3))
+        {
+            await OutlastAbsenceAsync();
         }
 
         world.Note("Healing");
@@ -68,6 +75,25 @@ internal sealed class StreamRun(StreamWorld world)
         await StepAsync(steps / 3);
         await restore();
         await StepAsync(world.Random.PickOf(0, steps / 2));
+    }
+
+    // These publications exceed the limit of an absent subscriber.
+    private async Task OutlastAbsenceAsync()
+    {
+        if (world.PickOrNull(world.Subscriptions.Where(static one => one.IsWanted)) is not { } absent)
+        {
+            return;
+        }
+
+        world.Note("LongAbsence", absent);
+        absent.AbsentUntil = TimeSpan.MaxValue;
+        for (var batches = 0; batches < 4; batches++)
+        {
+            world.Watch(workload.TryPublishAsync(world.Random.Pick(world.Processes), absent.Stream, 25));
+            await Task.Delay(StreamFaults.Aftermath / 2, world.Clock);
+        }
+
+        absent.AbsentUntil = world.Now;
     }
 
     // No later publication activates the stream again.

@@ -8,6 +8,8 @@ internal sealed record StreamRunPlan
     /// <summary>In earlier seeds, every read returns the newest state.</summary>
     private const ulong FirstSeedWithLaggingReplicas = 200_000;
 
+    private static readonly MultiDcStreamOptions Defaults = new();
+
     public StreamRunPlan(ulong seed, RunRandom random)
     {
         Streams = random.Next(1, 4);
@@ -23,11 +25,11 @@ internal sealed record StreamRunPlan
         HasFencedStates = !random.OneIn(4);
         RewindsOnActivation = random.OneIn(3);
         Retention = TimeSpan.FromSeconds(random.PickOf(0, 2, 8, 3_600));
-        AbsentSubscriberRetention = TimeSpan.FromSeconds(random.PickOf(4, 600_000));
+        AbsentSubscriberRetention = random.OneIn(3) ? TimeSpan.FromSeconds(4) : null;
         MaxBacklogBytes = random.PickOf(100, 400, 1_000_000);
         BufferBytes = random.PickOf(1_500, 1_000_000, 1_000_000);
-        WaitForAbsentSubscribers = random.OneIn(5);
-        ParkPoisonEvents = !random.OneIn(6);
+        WaitForAbsentSubscribers = !random.OneIn(3);
+        ParkPoisonEvents = !random.OneIn(3);
         IdleTimeout = TimeSpan.FromMilliseconds(random.PickOf(0, 500, 5_000));
         ScanPeriod = TimeSpan.FromSeconds(random.PickOf(5, 30));
         ReplicaLag = TimeSpan.FromMilliseconds(seed < FirstSeedWithLaggingReplicas ? 0 : random.PickOf(30, 300, 3_000, 60_000));
@@ -63,7 +65,8 @@ internal sealed record StreamRunPlan
 
     public TimeSpan Retention { get; }
 
-    public TimeSpan AbsentSubscriberRetention { get; }
+    /// <summary>Null leaves the option unset.</summary>
+    public TimeSpan? AbsentSubscriberRetention { get; }
 
     public long MaxBacklogBytes { get; init; }
 
@@ -80,15 +83,16 @@ internal sealed record StreamRunPlan
     /// <inheritdoc cref="GlobalGrains.ModelWorld.ReplicaLag"/>
     public TimeSpan ReplicaLag { get; }
 
+    /// <summary>What decides over waiting and loss comes from the product's defaults, unless the plan opts out.</summary>
     public MultiDcStreamOptions ToOptions(TimeProvider time, Func<Guid> newId) => new()
     {
         Application = GlobalGrains.GrainWorld.Application,
         Retention = Retention,
-        AbsentSubscriberRetention = AbsentSubscriberRetention,
+        AbsentSubscriberRetention = AbsentSubscriberRetention ?? Defaults.AbsentSubscriberRetention,
         MaxBacklogBytes = MaxBacklogBytes,
         BufferBytes = BufferBytes,
-        WaitForAbsentSubscribers = WaitForAbsentSubscribers,
-        ParkPoisonEvents = ParkPoisonEvents,
+        WaitForAbsentSubscribers = WaitForAbsentSubscribers && Defaults.WaitForAbsentSubscribers,
+        ParkPoisonEvents = ParkPoisonEvents || Defaults.ParkPoisonEvents,
         IdleTimeout = IdleTimeout,
         ScanPeriod = ScanPeriod,
         PoisonTimeout = TimeSpan.FromMilliseconds(150),

@@ -29,6 +29,9 @@ internal sealed class SubscriptionLedger(StreamWorld world, StreamLedger stream,
 
     public bool WasEverMissed { get; set; }
 
+    /// <summary>What the stream has stored since the subscriber last answered it. Its backlog is at least as large.</summary>
+    public long BytesSinceAnswer { get; set; }
+
     public TimeSpan AbsentUntil { get; set; }
 
     public TimeSpan SlowUntil { get; set; }
@@ -66,6 +69,12 @@ internal sealed class SubscriptionLedger(StreamWorld world, StreamLedger stream,
             world.Report("OnlyCommitted", $"{this} is sent an event, an epoch or a report that the store does not have");
         }
 
+        var sentEvents = delivery.Events.Select(one => stream.EventOf(one.Event));
+        if (sentEvents.FirstOrDefault(one => !one.Matches(subscriber)) is { } hidden)
+        {
+            world.Report("FilterDecides", $"{this} is sent {hidden}, which its filter has not passed");
+        }
+
         if (delivery.LostThrough > stream.Deleted)
         {
             world.Report("LossIsReal", $"{this} is told of a loss through {delivery.LostThrough}; deletions end at {stream.Deleted}");
@@ -93,7 +102,7 @@ internal sealed class SubscriptionLedger(StreamWorld world, StreamLedger stream,
     {
         world.Note("Parked", this, poison);
         parked.Add(poison.Position);
-        if (!poison.IsPoison || !world.Plan.ParkPoisonEvents)
+        if (!(poison.IsPoison || poison.BreaksFilterOf(subscriber)) || !world.Plan.ParkPoisonEvents)
         {
             world.Report("OnlyPoisonIsParked", $"{poison} was parked for {this}");
         }
@@ -104,6 +113,7 @@ internal sealed class SubscriptionLedger(StreamWorld world, StreamLedger stream,
         if (record.Epoch != Stored?.Epoch)
         {
             CheckStart(record);
+            BytesSinceAnswer = 0;
             done[record.Epoch] = record.Cursor;
         }
 
@@ -134,6 +144,7 @@ internal sealed class SubscriptionLedger(StreamWorld world, StreamLedger stream,
     {
         Stored = record;
         IsWanted &= record is not null || subscriber.IsImplicit;
+        BytesSinceAnswer = 0;
         done.Clear();
         if (record is not null)
         {
