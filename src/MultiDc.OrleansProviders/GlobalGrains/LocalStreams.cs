@@ -7,11 +7,14 @@ using Orleans.Metadata;
 namespace MultiDc.OrleansProviders.GlobalGrains;
 
 /// <summary>
-/// The streams of other providers stay within a cluster, while a global grain may run in any. This refuses their global consumers, and
-/// warns of global publishers whose subscribers can miss events. It asks for other services late, because they need the call filters.
+/// The streams of other providers stay within a cluster, while a global grain may run in any. This refuses their global consumers,
+/// and their global publishers while several clusters run. It asks for other services late, because they need the call filters.
 /// </summary>
 internal sealed class LocalStreams(IServiceProvider services)
 {
+    private const string PublisherRemedy = "Use AddMultiDcStreams(), grain observers or calls to global grains, which cross clusters. "
+        + "If only one cluster needs the events, publish them from a [ClusterGrain] or a stateless worker.";
+
     private readonly ConcurrentDictionary<(GrainType Publisher, string Medium), bool> reported = new();
 
     private GlobalTypes Types => field ??= services.GetRequiredService<GlobalTypes>();
@@ -26,9 +29,10 @@ internal sealed class LocalStreams(IServiceProvider services)
 
     public void Check(IOutgoingGrainCallContext call)
     {
-        if (OrleansStreaming.IsBroadcast(call) && !Types.Contains(call.TargetId.Type))
+        if (OrleansStreaming.IsBroadcast(call))
         {
-            WarnOfGlobalPublisher(call.SourceId, "a broadcast channel");
+            // A writer that was created before the silo started is not observed.
+            CheckBroadcast(call.SourceId, call.TargetId.Type);
         }
         else if (OrleansStreaming.ConsumerOf(call) is { } consumer && Types.Contains(consumer.Type))
         {
@@ -46,24 +50,45 @@ internal sealed class LocalStreams(IServiceProvider services)
     private static NotSupportedException RefusalOf(GrainId consumer) =>
         new($"The global grain {consumer} cannot consume a stream. {GlobalGrainRules.StreamRemedy}");
 
-    private bool IsGlobalImplicitConsumer(GrainType type) => Types.Contains(type) && IsKnownToBeOn(type)
-        && services.GetRequiredService<GrainPropertiesResolver>().TryGetGrainProperties(type, out var properties)
-        && HasImplicitSubscription(properties);
+    private bool IsGlobalImplicitConsumer(GrainType type) =>
+        IsGlobal(type) && PropertiesOf(type) is { } known && HasImplicitSubscription(known);
 
-    private void WarnOfGlobalPublisher(GrainId? publisher, string medium)
+    private GrainProperties? PropertiesOf(GrainType type) =>
+        services.GetRequiredService<GrainPropertiesResolver>().TryGetGrainProperties(type, out var properties) ? properties : null;
+
+    // The relay reaches a global subscriber, and any one activation of a stateless worker is enough.
+    private void CheckBroadcast(GrainId? publisher, GrainType subscriber)
     {
-        if ((CallingGrain.Id ?? publisher) is { Type: var type } && Types.Contains(type) && !reported.ContainsKey((type, medium)))
+        var placement = PropertiesOf(subscriber)?.Properties.GetValueOrDefault(WellKnownGrainTypeProperties.PlacementStrategy);
+        if (!IsGlobal(subscriber) && placement != "StatelessWorkerPlacement")
         {
-            Warnings.Add($"The grain class {ClassOf(type)} publishes to {medium}. While the class is global, subscribers outside the "
-                + "cluster where a grain runs can miss its events. Use AddMultiDcStreams(), grain observers or calls to global grains, "
-                + "which cross clusters, or run one stretched cluster.");
-            reported[(type, medium)] = true;
+            CheckPublisher(publisher, $"a broadcast channel whose subscriber {ClassOf(subscriber)} is not global");
+        }
+    }
+
+    private void CheckPublisher(GrainId? publisher, string medium)
+    {
+        if ((CallingGrain.Id ?? publisher) is not { } grain || !IsGlobal(grain.Type))
+        {
+            return;
+        }
+
+        if (reported.TryAdd((grain.Type, medium), true))
+        {
+            Warnings.Add($"The grain class {ClassOf(grain.Type)} is global, and publishes to {medium}. That fails while several clusters "
+                + $"are running, because the events would reach only one of them. {PublisherRemedy}");
+        }
+
+        if (services.GetRequiredService<LocalSilo>().View.Clusters.Count > 1)
+        {
+            throw new NotSupportedException($"The global grain {grain} cannot publish to {medium}, because several clusters are running, "
+                + $"and the event would reach only this one. {PublisherRemedy}");
         }
     }
 
     // A client never learns the settings, and a silo may lack them until its first lease.
-    private bool IsKnownToBeOn(GrainType type) =>
-        services.GetService<LocalSilo>()?.State is { HasHadLease: true } state && !state.View.Settings.IsOff(type);
+    private bool IsGlobal(GrainType type) =>
+        Types.Contains(type) && services.GetService<LocalSilo>()?.State is { HasHadLease: true } state && !state.View.Settings.IsOff(type);
 
     private string ClassOf(GrainType type)
     {
@@ -75,25 +100,39 @@ internal sealed class LocalStreams(IServiceProvider services)
         return $"'{GlobalTypes.NameOf(type)}'";
     }
 
-    /// <summary>Observes the named stream providers of a silo.</summary>
-    internal sealed class Lifecycle(IServiceProvider services, string[] providers) : ILifecycleParticipant<ISiloLifecycle>
+    /// <summary>Observes the named stream providers and broadcast channels of a silo.</summary>
+    internal sealed class Lifecycle(IServiceProvider services, string[] providers, string[] channels)
+        : ILifecycleParticipant<ISiloLifecycle>
     {
+        private readonly LocalStreams streams = new(services);
+
+        private GrainId? CurrentGrain => services.GetRequiredService<IGrainContextAccessor>().GrainContext?.GrainId;
+
         public void Participate(ISiloLifecycle lifecycle)
         {
+            lifecycle.Subscribe(nameof(LocalStreams), ServiceLifecycleStage.RuntimeInitialize, ObserveChannelsAsync);
+
             // Providers are initialized with the application's services, unless their options name a later stage.
-            lifecycle.Subscribe(nameof(LocalStreams), ServiceLifecycleStage.ApplicationServices + 1, ObserveAsync);
-            lifecycle.Subscribe(nameof(LocalStreams), ServiceLifecycleStage.Last, ObserveAsync);
+            lifecycle.Subscribe(nameof(LocalStreams), ServiceLifecycleStage.ApplicationServices + 1, ObserveProvidersAsync);
+            lifecycle.Subscribe(nameof(LocalStreams), ServiceLifecycleStage.Last, ObserveProvidersAsync);
         }
 
-        private Task ObserveAsync(CancellationToken cancellationToken)
+        private Task ObserveChannelsAsync(CancellationToken cancellationToken)
         {
-            var streams = new LocalStreams(services);
+            foreach (var name in channels)
+            {
+                OrleansStreaming.ObserveBroadcasts(services, name, subscriber => streams.CheckBroadcast(CurrentGrain, subscriber.Type));
+            }
+
+            return Task.CompletedTask;
+        }
+
+        private Task ObserveProvidersAsync(CancellationToken cancellationToken)
+        {
             foreach (var name in providers)
             {
-                var current = services.GetRequiredService<IGrainContextAccessor>();
                 var medium = $"the stream provider '{name}'";
-                OrleansStreaming.ObservePublishing(
-                    services, name, () => streams.WarnOfGlobalPublisher(current.GrainContext?.GrainId, medium));
+                OrleansStreaming.ObservePublishing(services, name, () => streams.CheckPublisher(CurrentGrain, medium));
             }
 
             return Task.CompletedTask;

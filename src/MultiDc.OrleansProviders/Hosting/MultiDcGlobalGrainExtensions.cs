@@ -67,8 +67,8 @@ public static class MultiDcGlobalGrainExtensions
         }
 
         PlacementFailures.StartMarking();
-        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(
-            provider => new LocalStreams.Lifecycle(provider, OrleansStreaming.ProviderNamesIn(services)));
+        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider =>
+            new LocalStreams.Lifecycle(provider, OrleansStreaming.ProviderNamesIn(services), OrleansStreaming.ChannelNamesIn(services)));
         services.AddProvider<OwnershipOptions>(
             "global grains", Options.DefaultName,
             static options => options.Configure<IServiceProvider>(static (place, provider) => place.Fill(provider)));

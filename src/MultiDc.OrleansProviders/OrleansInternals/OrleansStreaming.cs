@@ -26,6 +26,9 @@ internal static class OrleansStreaming
     private static readonly NamedMember Publish = Adapter.Declare("QueueMessageBatchAsync", static member => member is MethodInfo);
     private static readonly NamedType StreamConsumer = Package.Declare("Orleans.Streams.IStreamConsumerExtension");
     private static readonly NamedType ChannelConsumer = Channels.Declare("Orleans.BroadcastChannel.IBroadcastChannelConsumerExtension");
+    private static readonly NamedType ChannelProvider = Channels.Declare("Orleans.BroadcastChannel.IBroadcastChannelProvider");
+    private static readonly NamedType DefaultChannelProvider = Channels.Declare("Orleans.BroadcastChannel.BroadcastChannelProvider");
+    private static readonly NamedMember ChannelGrains = DefaultChannelProvider.Value<IGrainFactory>("_grainFactory");
 
     private static readonly NamedMember ProviderAdapter =
         PersistentProvider.Declare("queueAdapter", static member => member is FieldInfo held && Adapter.Is(held.FieldType));
@@ -46,8 +49,9 @@ internal static class OrleansStreaming
         return call.Request.GetArgument(position) is GrainId { IsDefault: false } consumer ? consumer : null;
     }
 
-    public static string[] ProviderNamesIn(IServiceCollection services) =>
-        [.. services.Where(static one => Provider.Is(one.ServiceType)).Select(static one => one.ServiceKey).OfType<string>().Distinct()];
+    public static string[] ProviderNamesIn(IServiceCollection services) => NamesOf(Provider, services);
+
+    public static string[] ChannelNamesIn(IServiceCollection services) => NamesOf(ChannelProvider, services);
 
     /// <summary>
     /// Runs an action in the publisher's context before each write to a persistent stream provider. No call filter or diagnostic event
@@ -57,36 +61,66 @@ internal static class OrleansStreaming
     {
         var provider = services.GetRequiredKeyedService(Provider.Type, name);
         if (PersistentProvider.Type.IsInstanceOfType(provider)
-            && ProviderAdapter.Get<object?>(provider) is { } inner and not ObservedAdapter)
+            && ProviderAdapter.Get<object?>(provider) is { } inner and not ObservedService)
         {
-            var proxyType = inner is IControllable ? typeof(ControllableAdapter) : typeof(ObservedAdapter);
-            var proxy = (ObservedAdapter)DispatchProxy.Create(Adapter.Type, proxyType);
-            proxy.Inner = inner;
-            proxy.OnPublish = onPublish;
-            ProviderAdapter.Set(provider, proxy);
+            var proxyType = inner is IControllable ? typeof(ControllableAdapter) : typeof(ObservedService);
+            ProviderAdapter.Set(provider, Observe(Adapter.Type, proxyType, inner, (method, _) =>
+            {
+                if (method.Name == Publish.Name)
+                {
+                    onPublish();
+                }
+            }));
         }
     }
 
-    internal class ObservedAdapter : DispatchProxy
+    /// <summary>
+    /// Runs an action in the publisher's context for each subscriber of a broadcast, before any of them is called. Its exception reaches
+    /// the publisher, whereas Orleans by default only logs that of a call filter.
+    /// </summary>
+    public static void ObserveBroadcasts(IServiceProvider services, string name, Action<GrainId> onSubscriber)
+    {
+        var provider = services.GetRequiredKeyedService(ChannelProvider.Type, name);
+        if (DefaultChannelProvider.Type.IsInstanceOfType(provider))
+        {
+            var inner = ChannelGrains.Get<IGrainFactory>(provider);
+            ChannelGrains.Set(provider, Observe(typeof(IGrainFactory), typeof(ObservedService), inner, (_, arguments) =>
+            {
+                if (arguments is [GrainId subscriber, ..])
+                {
+                    onSubscriber(subscriber);
+                }
+            }));
+        }
+    }
+
+    private static string[] NamesOf(NamedType service, IServiceCollection services) =>
+        [.. services.Where(one => service.Is(one.ServiceType)).Select(static one => one.ServiceKey).OfType<string>().Distinct()];
+
+    private static ObservedService Observe(Type service, Type proxyType, object inner, Action<MethodInfo, object?[]?> onCall)
+    {
+        var proxy = (ObservedService)DispatchProxy.Create(service, proxyType);
+        proxy.Inner = inner;
+        proxy.OnCall = onCall;
+        return proxy;
+    }
+
+    internal class ObservedService : DispatchProxy
     {
         public object Inner { get; set; } = null!;
 
-        public Action OnPublish { get; set; } = null!;
+        public Action<MethodInfo, object?[]?> OnCall { get; set; } = null!;
 
         protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
         {
-            if (targetMethod!.Name == Publish.Name)
-            {
-                OnPublish();
-            }
-
-            return targetMethod.Invoke(Inner, BindingFlags.DoNotWrapExceptions, binder: null, args, culture: null);
+            OnCall(targetMethod!, args);
+            return targetMethod!.Invoke(Inner, BindingFlags.DoNotWrapExceptions, binder: null, args, culture: null);
         }
     }
 
     // The provider passes commands to an adapter only if it has this interface.
     [SuppressMessage("Performance", "CA1852", Justification = "DispatchProxy derives from it.")]
-    internal class ControllableAdapter : ObservedAdapter, IControllable
+    internal class ControllableAdapter : ObservedService, IControllable
     {
         public Task<object?> ExecuteCommand(int command, object? arg) => ((IControllable)Inner).ExecuteCommand(command, arg);
     }

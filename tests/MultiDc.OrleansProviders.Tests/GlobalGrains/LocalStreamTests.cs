@@ -23,7 +23,7 @@ public sealed class LocalStreamTests(World world) : WorldTests(world), IAsyncLif
     }
 
     [Theory, InlineData(false), InlineData(true)]
-    public async Task A_global_publisher_causes_one_warning_with_any_stream_provider(bool usesThreadPool)
+    public async Task A_global_publisher_is_refused_and_causes_one_warning_with_any_stream_provider(bool usesThreadPool)
     {
         await StartAsync(
             "Shop.Grains", services => usesThreadPool ? Task.Run(() => NewsOf(services).OnNextAsync(1)) : NewsOf(services).OnNextAsync(1));
@@ -32,11 +32,11 @@ public sealed class LocalStreamTests(World world) : WorldTests(world), IAsyncLif
         await World["east"].Grains.GetGrain<INearGrain>(Key).ClusterAsync();
         Assert.DoesNotContain(Warnings, static one => one.Contains("publishes"));
 
-        await VisitAsync(services);
-        await VisitAsync(services);
-        Assert.Equal(4, adapter.Events);
+        await Assert.ThrowsAsync<NotSupportedException>(() => VisitAsync(services));
+        await Assert.ThrowsAsync<NotSupportedException>(() => VisitAsync(services));
+        Assert.Equal(2, adapter.Events);
         Assert.Matches(
-            $"Shop.Grains.{Key}Grain publishes to the stream provider 'queue'.*observers",
+            $"Shop.Grains.{Key}Grain is global, and publishes to the stream provider 'queue'.*observers",
             Assert.Single(Warnings, static one => one.Contains("publishes")));
 
         var provider = (IControllable)services.GetRequiredKeyedService<IStreamProvider>("queue");
@@ -44,7 +44,7 @@ public sealed class LocalStreamTests(World world) : WorldTests(world), IAsyncLif
     }
 
     [Fact]
-    public async Task A_global_publisher_to_a_broadcast_channel_causes_a_warning()
+    public async Task A_global_publisher_to_a_broadcast_channel_is_refused()
     {
         await StartAsync(
             "Shop.Grains",
@@ -52,8 +52,8 @@ public sealed class LocalStreamTests(World world) : WorldTests(world), IAsyncLif
                 .GetChannelWriter<int>(ChannelId.Create("radio", "news")).Publish(1),
             static silo => silo.AddBroadcastChannel("radio")
                 .Services.PostConfigure<GrainTypeOptions>(static options => options.Classes.Add(typeof(RadioGrain))));
-        await VisitAsync(World.ServicesOf("east"));
-        Assert.Contains(Warnings, one => one.Contains($"{Key}Grain publishes to a broadcast channel"));
+        await Assert.ThrowsAsync<NotSupportedException>(() => VisitAsync(World.ServicesOf("east")));
+        Assert.Contains(Warnings, one => one.Contains($"{Key}Grain is global, and publishes to a broadcast channel"));
     }
 
     private static IAsyncStream<int> NewsOf(IServiceProvider services) =>
