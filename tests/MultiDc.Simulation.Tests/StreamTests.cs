@@ -36,7 +36,7 @@ public sealed class StreamTests(ITestOutputHelper output)
             "Acknowledged", "AppendedFromOutbox", "ClientExpired", "DeletedForAbsent", "DeliveryByFormerOwner", "LateCall",
             "LateWriteLanded", "LateWriteRefused", "LeftWithWork", "LossReported", "OutboxFull", "OutcomeUnknown", "Parked", "RefusedFull",
             "RefusedUnavailable", "ReplyBusy", "ReplyInterrupted", "ReplyNoHandler", "Restore", "Rewound", "SkippedByToken",
-            "FairnessChecked", "NoProgress", "Progress",
+            "FairnessChecked", "NoProgress", "Progress", "FilterFailed", "LongAbsence",
         ];
         var counts = await world.SweepAsync(TestSeed.First, 5_000);
         Assert.All(events, name => Assert.Matches($@"(?m)^ +[1-9]\d* {name}\r?$", counts));
