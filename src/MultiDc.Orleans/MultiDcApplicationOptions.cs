@@ -33,8 +33,8 @@ public sealed class MultiDcApplicationOptions
     public string StreamProvider { get; set; } = "events";
 
     /// <summary>
-    /// Whether grains and streams move to the cluster that makes nearly all their calls. Default: only streams and grains with stored
-    /// state do.
+    /// Whether grains and streams move to the cluster that makes nearly all their calls. Default: only streams do, and grains that
+    /// lose nothing by the move.
     /// </summary>
     public bool? FollowCallers { get; set; }
 

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
@@ -11,7 +10,6 @@ using MultiDc.OrleansProviders.Reminders;
 using MultiDc.OrleansProviders.Shared;
 using Orleans.Concurrency;
 using Orleans.Metadata;
-using Orleans.Placement;
 using Orleans.Storage;
 
 namespace MultiDc.OrleansProviders.GlobalGrains;
@@ -29,7 +27,6 @@ internal sealed class GlobalGrainRules(IServiceProvider services) : IGlobalGrain
     private readonly IClusterManifestProvider manifests = services.GetRequiredService<IClusterManifestProvider>();
     private readonly string cluster = services.GetRequiredService<ILocalSiloDetails>().ClusterId;
     private readonly DeclaredStates states = new(services);
-    private readonly ConcurrentDictionary<Type, bool> following = new();
 
     /// <summary>Why this silo must not start.</summary>
     public IEnumerable<string> FindProblems()
@@ -62,8 +59,6 @@ internal sealed class GlobalGrainRules(IServiceProvider services) : IGlobalGrain
             }
         }
     }
-
-    public bool FollowsCallers(Type grainClass) => following.GetOrAdd(grainClass, static (type, self) => self.MayFollow(type), this);
 
     /// <summary>What this silo tells the others about its classes.</summary>
     public SiloClasses DescribeClasses()
@@ -125,18 +120,6 @@ internal sealed class GlobalGrainRules(IServiceProvider services) : IGlobalGrain
         grain.GetConstructors().SelectMany(static one => one.GetParameters()).Select(static parameter => parameter.ParameterType);
 
     private static bool HasTransactions(Type grain) => ParametersOf(grain).Any(OrleansTypes.IsOfTransactions);
-
-    // Streams are immovable only for Orleans, which would migrate them with their memory.
-    private bool MayFollow(Type grain)
-    {
-        var isStream = states.AllClasses.GetValueOrDefault(StreamGrains.Type) == grain;
-        if (!isStream && grain.IsDefined(typeof(ImmovableAttribute), inherit: true))
-        {
-            return false;
-        }
-
-        return options.FollowCallers ?? (options.FollowCallersOfStoredGrains && (isStream || states.Of(grain).Length > 0));
-    }
 
     private Type ClassOf(GrainType type) => states.AllClasses[type];
 

@@ -43,9 +43,9 @@ public sealed class MultiDcGlobalGrainOptions : MultiDcProviderOptions
     public bool AvoidUnreachableSilos { get; set; } = true;
 
     /// <summary>
-    /// Whether a grain or stream moves to another cluster that has made at least 20 calls, and 90% of all calls, for ten seconds. A move
-    /// deactivates the grain, which loses its timers and unsaved memory. Grains with a <see cref="Home"/>, and classes with Orleans'
-    /// <c>[Immovable]</c>, stay. Default: false, but with <c>UseMultiDcApplication</c> true for streams and grains with stored state.
+    /// Whether a grain or stream moves to another cluster that has made at least 20 calls, and 90% of all calls, for ten seconds. If true,
+    /// grains move even if they lose timers or unsaved memory. Grains with a <see cref="Home"/>, and classes with Orleans'
+    /// <c>[Immovable]</c>, stay. Default: false, but with <c>UseMultiDcApplication</c>, streams and grains that lose nothing move.
     /// </summary>
     public bool? FollowCallers { get; set; }
 
@@ -72,7 +72,7 @@ public sealed class MultiDcGlobalGrainOptions : MultiDcProviderOptions
     /// </summary>
     public bool CheckCachedReads { get; set; }
 
-    /// <summary>The default of <see cref="FollowCallers"/> for streams and grains with stored state.</summary>
+    /// <summary>The default of <see cref="FollowCallers"/> for streams, and for stored grains that lose nothing by a move.</summary>
     internal bool FollowCallersOfStoredGrains { get; set; }
 
     /// <summary>How long an unreachable silo must be reachable again before it owns grains.</summary>

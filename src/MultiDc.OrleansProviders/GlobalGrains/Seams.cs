@@ -41,8 +41,6 @@ internal interface IGlobalGrainRules
     SiloClasses DescribeClasses();
 
     string? FindObjection(ApplicationView view);
-
-    bool FollowsCallers(Type grainClass);
 }
 
 /// <summary>See <see cref="ReadCodec"/>.</summary>
@@ -61,6 +59,9 @@ internal interface IReadCodec
 
 /// <summary>Who may get the result of such a request to such a grain from a cache.</summary>
 internal delegate CacheScope CacheScopeProbe(Type grainClass, Type request);
+
+/// <summary>How long the activation may be idle before Orleans collects it. Infinite if it never does.</summary>
+internal delegate TimeSpan IdleTimeoutProbe(IGrainContext activation);
 
 /// <summary>True if the activation was asked to migrate. Only Orleans' internals tell.</summary>
 internal delegate bool MigrationProbe(IGrainContext activation);

@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using MultiDc.Client.Locks;
+using MultiDc.OrleansProviders.GlobalGrains.Caching;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
 using MultiDc.OrleansProviders.GlobalGrains.Relay;
@@ -12,7 +13,7 @@ namespace MultiDc.OrleansProviders.GlobalGrains;
 /// <summary>Holds one lease after the other while the silo runs. The silo's start does not wait for MultiDc.</summary>
 internal sealed partial class SiloUpkeep(
     IServiceProvider services, LocalSilo silo, ApplicationWatch watch, GlobalActivations activations, IRelayListener listener,
-    IGlobalGrainRules rules, LinkMonitor monitor, GlobalGrainMetrics metrics, ILogger<SiloUpkeep> logger) : IDisposable
+    IGlobalGrainRules rules, LinkMonitor monitor, ReadCache cache, GlobalGrainMetrics metrics, ILogger<SiloUpkeep> logger) : IDisposable
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan AcquirePatience = TimeSpan.FromSeconds(10);
@@ -34,9 +35,10 @@ internal sealed partial class SiloUpkeep(
     public async Task HandOverAsync(CancellationToken cancellationToken)
     {
         silo.Change(static state => state with { IsStopping = true });
+        var returned = cache.CloseAsync();
         Task ended = activations.DeactivateAsync(
             static one => one.Claim is not null, "This process is terminating.", DeactivationReasonCode.ShuttingDown, cancellationToken);
-        await ended.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(ended, returned).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Other silos close their links when the lease is gone. Until then, their calls get refusals instead of silence.</summary>

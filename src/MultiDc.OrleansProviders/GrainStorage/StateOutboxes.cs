@@ -8,6 +8,9 @@ namespace MultiDc.OrleansProviders.GrainStorage;
 /// <summary>The stream events that an activation publishes with its next write. MultiDc.OrleansStreams implements it.</summary>
 internal interface IStateOutbox
 {
+    /// <summary>True if events wait for a write, or a write has failed.</summary>
+    bool HasUnsavedChanges { get; }
+
     /// <summary>A state was read again, so the changes that the waiting events describe are gone.</summary>
     void OnRead(string stateKey);
 

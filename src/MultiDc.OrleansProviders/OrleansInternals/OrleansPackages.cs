@@ -9,7 +9,7 @@ internal static class OrleansPackages
     [
         OrleansRuntime.Core, OrleansRuntime.Package, PlacementFailures.Package, OrleansTransactions.Package, OrleansJournals.Package,
         OrleansStreaming.Package, OrleansStreaming.Channels, OrleansAdoNet.Package, OrleansReminders.Package, HostedAccess.Package,
-        IncomingCalls.Core, IncomingCalls.Package,
+        IncomingCalls.Core, IncomingCalls.Package, OrleansActivations.Package,
     ];
 
     public static readonly OrleansCheck Check = new(All);

@@ -145,7 +145,8 @@ public sealed class RuleTests : ProviderTests
             Line(keys.SiloStatus("7"), new SiloReport(12, 3, null) { Place = new("eu", "east") }),
             Line(keys.Owner(Given.Ada), Claim.ReservedFor("us") with { FollowsCallers = true }),
             string.Join(' ', Enum.GetValues<CacheStep>().Select(static step => $"{step}={step:D}")),
-            Convert.ToHexString(serializer.SerializeToArray<object>(new CacheGrant(3, TimeSpan.FromSeconds(2), [1, 2], IsShared: true))),
+            Convert.ToHexString(serializer.SerializeToArray<object>(
+                new CacheGrant(3, TimeSpan.FromSeconds(2), [1, 2], IsShared: true, TouchPeriod: TimeSpan.FromSeconds(90)))),
             $"{OriginalCaller.Key} {Convert.ToHexString(serializer.SerializeToArray(OriginalCaller.ClaimOf(Given.Ada, Given.Ada)))}",
         ];
         var file = Repository.PathOf("tests/MultiDc.OrleansProviders.Tests/Formats/global-grains-1-extended.txt");
@@ -174,7 +175,7 @@ public sealed class RuleTests : ProviderTests
         var grant = Assert.IsType<CacheGrant>(serializer.Deserialize<object>(Convert.FromHexString(lines[1])));
 
         Assert.Equal((Given.Ada, 3, null), (call.Target, call.Epoch, call.Caller));
-        Assert.Equal((3, false), (grant.Epoch, grant.IsShared));
+        Assert.Equal((3, false, TimeSpan.Zero), (grant.Epoch, grant.IsShared, grant.TouchPeriod));
     }
 
     [Theory]
