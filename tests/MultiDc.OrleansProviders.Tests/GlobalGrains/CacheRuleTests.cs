@@ -5,7 +5,6 @@ using MultiDc.OrleansProviders.GlobalGrains.Records;
 using MultiDc.OrleansProviders.Tests.SharedState;
 using Orleans.Concurrency;
 using Orleans.Configuration;
-using Orleans.Placement;
 using Orleans.Transactions.Abstractions;
 
 namespace MultiDc.OrleansProviders.Tests.GlobalGrains;
@@ -56,24 +55,6 @@ public sealed class CacheRuleTests : ProviderTests
     }
 
     [Theory]
-    [InlineData(null, false, false, false)]
-    [InlineData(null, true, true, false)]
-    [InlineData(true, false, true, true)]
-    [InlineData(false, true, false, false)]
-    public void The_options_decide_which_classes_follow_callers(bool? follow, bool isApplication, bool withState, bool withoutState)
-    {
-        var rules = RulesOf(options =>
-        {
-            options.FollowCallers = follow;
-            options.FollowCallersOfStoredGrains = isApplication;
-        });
-
-        Assert.Equal(withState, rules.FollowsCallers(typeof(TallyGrain)));
-        Assert.Equal(withoutState, rules.FollowsCallers(typeof(PriceGrain)));
-        Assert.False(rules.FollowsCallers(typeof(Anchored)));
-    }
-
-    [Theory]
     [InlineData(100, 0, true)]
     [InlineData(100, 10, true)]
     [InlineData(100, 5, false)]
@@ -97,6 +78,33 @@ public sealed class CacheRuleTests : ProviderTests
 
         Assert.Equal(moves, verdicts.Length > 0);
         Assert.All(verdicts, number => Assert.True(number >= 20 && (number - 1) * pauseMilliseconds >= 10_000));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Bursts_of_calls_move_a_grain_only_if_a_cache_may_have_answered_between_them(bool isCacheMiss)
+    {
+        var tally = new CallerTally();
+
+        var moves = Enumerable.Range(0, 100).Any(call => tally.CountRemoteCall("us", call / 50 * 15 * Second, isCacheMiss));
+
+        Assert.Equal(isCacheMiss, moves);
+    }
+
+    [Fact]
+    public void A_returned_permit_ends_its_revocations_and_a_late_read_gets_no_new_one()
+    {
+        var table = new PermitTable();
+        table.TryList(GrainOf(0), new(), Peer, "own", Second);
+        table.TryList(GrainOf(1), new(), Peer, "own", Second);
+        var revocation = Assert.Single(table.BeginChange(GrainOf(0), new(), Second));
+
+        table.TakeBack(Peer.Id, Second);
+
+        Assert.True(revocation.Task.IsCompleted);
+        Assert.Null(table.TryList(GrainOf(1), new(), Peer, "own", 2 * Second));
+        Assert.Empty(table.BeginChange(GrainOf(1), new(), 2 * Second));
     }
 
     [Fact]
@@ -194,7 +202,4 @@ public sealed class CacheRuleTests : ProviderTests
         [CachedRead]
         public static Task<int> GetAsync() => Task.FromResult(0);
     }
-
-    [Immovable]
-    private sealed class Anchored;
 }

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Options;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
+using Orleans.Configuration;
 
 namespace MultiDc.OrleansProviders.Tests.GlobalGrains;
 
@@ -96,6 +97,87 @@ public sealed class CachedReadTests(World world) : WorldTests(world)
         await World.UntilAsync(async () => await World.Orders.LocateAsync(activation.Grain, default) is null);
 
         Assert.Equal("0", await PriceInAsync("asia"));
+    }
+
+    [Theory, InlineData(true), InlineData(false), Trait("Orleans", "internals")]
+    public async Task No_cache_answers_once_OnDeactivateAsync_has_begun(bool isOwnDecision)
+    {
+        await Price("us").CloseWhenDeactivatedAsync();
+        await UntilCachedAsync("asia");
+
+        if (isOwnDecision)
+        {
+            await Price("us").SleepAsync();
+        }
+        else
+        {
+            Service<GlobalActivations>("us").Find(Price("us").GetGrainId())!.Deactivate("The test ends it.");
+        }
+
+        await UntilNotedAsync("closed");
+        var runs = World.Notes[Key, "runs"];
+        var read = PriceInAsync("asia");
+        World.Notes.GateOf(Key).SetResult();
+        await read;
+
+        Assert.Equal(runs + 1, World.Notes[Key, "runs"]);
+    }
+
+    [Fact]
+    public async Task Hits_keep_their_grain_active()
+    {
+        await World.StartAsync("far", configure: static silo => silo.Configure<GrainCollectionOptions>(static options =>
+        {
+            options.CollectionQuantum = TimeSpan.FromMilliseconds(200);
+            options.CollectionAge = TimeSpan.FromSeconds(3);
+        }));
+        try
+        {
+            await World.SettleAsync();
+            var read = Service<IGrainFactory>("asia").GetGrain<IPriceGrain>($"far/{Key}");
+            var idle = Service<IGrainFactory>("asia").GetGrain<IPriceGrain>($"far/{Key}-idle");
+            await read.SetAsync(7);
+            await World.UntilAsync(async () =>
+            {
+                var runs = World.Notes[Key, "runs"];
+                await read.QuoteAsync("EUR");
+                return World.Notes[Key, "runs"] == runs;
+            });
+
+            // Two idle activations in a row are collected meanwhile.
+            for (var round = 0; round < 2; round++)
+            {
+                await idle.SetAsync(7);
+                await World.UntilAsync(async () =>
+                {
+                    Assert.Equal("7", (await read.QuoteAsync("EUR"))[0]);
+                    return Service<GlobalActivations>("far").Find(idle.GetGrainId()) is null;
+                });
+            }
+        }
+        finally
+        {
+            await World.StopAsync("far");
+        }
+    }
+
+    [Fact]
+    public async Task A_write_does_not_wait_for_a_reader_that_has_stopped()
+    {
+        await World.StartAsync("far");
+        try
+        {
+            await World.SettleAsync();
+            await UntilCachedAsync("far");
+        }
+        finally
+        {
+            await World.StopAsync("far");
+        }
+
+        await Price("us").SetAsync(2);
+
+        Assert.DoesNotContain(World["us"].Log.Records, line => line.Id.Id == 6369 && line.Message.Contains(Key));
     }
 
     [Fact]

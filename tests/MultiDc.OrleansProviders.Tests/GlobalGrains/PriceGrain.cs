@@ -29,12 +29,20 @@ public interface IPriceGrain : IGrainWithStringKey
 
     /// <summary>Starts a timer that sets the price once the gate has opened, and then notes "ticked".</summary>
     Task SetByTimerAsync(int value);
+
+    /// <summary>When it is next deactivated, it sets the price to -1, notes "closed", and waits for the gate.</summary>
+    Task CloseWhenDeactivatedAsync();
+
+    /// <summary>Deactivates it in a call that does not revoke its results.</summary>
+    [ReadOnly]
+    Task SleepAsync();
 }
 
 /// <summary>Has its price only in memory, and notes "runs" for each read.</summary>
 public sealed class PriceGrain(Notes notes) : Grain, IPriceGrain
 {
     private int price;
+    private bool closes;
 
     private string Key => this.GetPrimaryKeyString().Split('/')[^1];
 
@@ -70,6 +78,24 @@ public sealed class PriceGrain(Notes notes) : Grain, IPriceGrain
     {
         StartLaterAsync(this.RegisterGrainTimer(TickAsync, value, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan)).Ignore();
         return Task.CompletedTask;
+    }
+
+    public Task CloseWhenDeactivatedAsync() => Task.FromResult(closes = true);
+
+    public Task SleepAsync()
+    {
+        DeactivateOnIdle();
+        return Task.CompletedTask;
+    }
+
+    public override async Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
+    {
+        if (closes)
+        {
+            price = -1;
+            notes.Add(Key, "closed");
+            await notes.GateOf(Key).Task;
+        }
     }
 
     private async Task StartLaterAsync(IGrainTimer waiting)

@@ -36,6 +36,7 @@ internal sealed record CachedResults(HeldPermit Permit, ImmutableDictionary<byte
 internal sealed class CachedGrain(GrainId id)
 {
     private volatile CachedResults? results;
+    private long touchedAtTicks;
 
     public GrainId Id => id;
 
@@ -49,4 +50,22 @@ internal sealed class CachedGrain(GrainId id)
 
     /// <summary>True if it was used since the last sweep.</summary>
     public bool WasUsed { get; set; }
+
+    /// <inheritdoc cref="CacheGrant.TouchPeriod"/>
+    private TimeSpan TouchPeriod { get; set; }
+
+    /// <summary>A read has reached the grain.</summary>
+    public void NoteTouch(TimeSpan at, TimeSpan period)
+    {
+        Volatile.Write(ref touchedAtTicks, at.Ticks);
+        TouchPeriod = period;
+    }
+
+    /// <summary>True for one hit in each period, which must also reach the grain. Any thread may call it.</summary>
+    public bool TryBeginTouch(TimeSpan now)
+    {
+        var last = Volatile.Read(ref touchedAtTicks);
+        return TouchPeriod > TimeSpan.Zero && now.Ticks - last >= TouchPeriod.Ticks
+            && Interlocked.CompareExchange(ref touchedAtTicks, now.Ticks, last) == last;
+    }
 }

@@ -8,6 +8,9 @@ namespace MultiDc.OrleansProviders.GlobalGrains.Caching;
 /// <param name="epoch">Identifies it.</param>
 internal sealed class Permit(SiloRecord reader, string lease, long epoch)
 {
+    /// <summary>No permit has this epoch. A stopping silo renews it, to say that it will never use a cached result again.</summary>
+    public const long Returned = 0;
+
     public SiloRecord Reader => reader;
 
     public string Lease => lease;

@@ -15,7 +15,7 @@ internal sealed class PermitTable
 
     private static readonly TimeSpan PauseAfterChange = TimeSpan.FromSeconds(1);
 
-    // A reader that can call but not be called would otherwise delay each write until its permit has expired.
+    // The links and their reports can look fine while revocations are lost, for example on a detour that has just broken.
     private static readonly TimeSpan PauseAfterSilence = TimeSpan.FromSeconds(30);
 
     private readonly Dictionary<string, Permit> permits = [];
@@ -143,9 +143,17 @@ internal sealed class PermitTable
             barredUntil[permit.Reader.Id] = revocation.Deadline + PauseAfterSilence;
         }
 
-        foreach (var open in permit.OpenRevocations.ToArray())
+        Array.ForEach([.. permit.OpenRevocations], End);
+    }
+
+    /// <summary>The reader uses no result any more. Its last reads may still be on their way, and must not list it again.</summary>
+    public void TakeBack(string reader, TimeSpan now)
+    {
+        barredUntil[reader] = now + PauseAfterSilence;
+        if (permits.TryGetValue(reader, out var permit))
         {
-            End(open);
+            permit.IsVoid = true;
+            Array.ForEach([.. permit.OpenRevocations], End);
         }
     }
 

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using MultiDc.OrleansProviders.GlobalGrains.Core;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
 using MultiDc.OrleansProviders.GlobalGrains.Relay;
@@ -14,10 +15,15 @@ internal sealed partial class ReadCache(
 {
     private static readonly TimeSpan ShortestRenewalPause = TimeSpan.FromMilliseconds(50);
 
+    // An owner that does not answer in time must not delay the stop of this silo.
+    private static readonly TimeSpan ReturnTimeout = TimeSpan.FromMilliseconds(500);
+
     private readonly Lock gate = new();
     private readonly ResultTable table = new(options.Value.CachedReadBytes);
     private readonly long beganAt = silo.Time.GetTimestamp();
     private long reportedBytes;
+    private volatile bool hasAsked;
+    private volatile bool isClosed;
 
     private TimeSpan Now => silo.Time.GetElapsedTime(beganAt);
 
@@ -28,7 +34,7 @@ internal sealed partial class ReadCache(
     /// <summary>Null on a miss.</summary>
     /// <param name="call">The call.</param>
     /// <param name="key">The key of a result that all callers share.</param>
-    /// <param name="callOwner">Makes the call without the cache, to check a hit.</param>
+    /// <param name="callOwner">Makes the call without the cache, to check a hit or to keep the grain active.</param>
     public Task<Response>? TryAnswer(RelayedCall call, byte[] key, Func<RelayedCall, Task<Response>> callOwner)
     {
         var result = FindUsable(call.Target, key);
@@ -38,14 +44,24 @@ internal sealed partial class ReadCache(
             result = FindUsable(call.Target, key);
         }
 
-        if (result is null)
+        if (result is not { } hit)
         {
             return null;
         }
 
         call.Cancellation.ThrowIfCancellationRequested();
         metrics.CacheHit();
-        return options.Value.CheckCachedReads ? CheckAsync(call, key, result, callOwner) : Task.FromResult(codec.Read(result));
+        if (options.Value.CheckCachedReads)
+        {
+            return CheckAsync(call, key, hit.Bytes, callOwner);
+        }
+
+        if (hit.Grain.TryBeginTouch(Now))
+        {
+            TouchAsync(call, callOwner).Ignore();
+        }
+
+        return Task.FromResult(codec.Read(hit.Bytes));
     }
 
     /// <summary>Sends a miss to the owner, and keeps the result if the owner allows it.</summary>
@@ -56,11 +72,12 @@ internal sealed partial class ReadCache(
         lock (gate)
         {
             cached = table.BeginRead(call.Target);
+            hasAsked = true;
         }
 
         try
         {
-            call.Step = CacheStep.Read;
+            call.Step = isClosed ? CacheStep.None : CacheStep.Read;
             var attempt = await links.SendAsync(owner, kind, call).ConfigureAwait(false);
             if (attempt.Response is not null)
             {
@@ -94,17 +111,30 @@ internal sealed partial class ReadCache(
         }
     }
 
-    // The clock is read last, because the process may pause at any moment before.
-    private byte[]? FindUsable(GrainId grain, byte[] key)
+    /// <summary>Ends all hits for good, and tells the owners. Otherwise their writes would wait for a silo that has stopped.</summary>
+    public Task CloseAsync()
     {
-        if (table.Find(grain, key) is not { } found)
+        lock (gate)
+        {
+            isClosed = true;
+        }
+
+        return hasAsked && silo.Lease is { Record: var self }
+            ? Task.WhenAll(Reachability.FindWitnesses(silo.View, self).Select(owner => ReturnPermitAsync(owner, self)))
+            : Task.CompletedTask;
+    }
+
+    // The clock is read last, because the process may pause at any moment before.
+    private CachedResult? FindUsable(GrainId grain, byte[] key)
+    {
+        if (isClosed || table.Find(grain, key) is not { } found)
         {
             return null;
         }
 
         var state = silo.State;
         var isOn = state.Self is not null && !state.View.Settings.IsOff(grain.Type) && !state.View.Settings.IsSwitching(grain.Type);
-        return isOn && found.Permit.IsValidAt(Now) ? found.Bytes : null;
+        return isOn && found.Permit.IsValidAt(Now) ? found : null;
     }
 
     private async Task<Response> CheckAsync(RelayedCall call, byte[] key, byte[] result, Func<RelayedCall, Task<Response>> callOwner)
@@ -112,7 +142,7 @@ internal sealed partial class ReadCache(
         var response = await callOwner(call).ConfigureAwait(false);
 
         // If the result is still usable, no changing call has begun meanwhile. Both sides are compared after the same serialization.
-        if (response.Exception is null && FindUsable(call.Target, key) == result
+        if (response.Exception is null && FindUsable(call.Target, key)?.Bytes == result
             && !codec.Write(response).AsSpan().SequenceEqual(codec.Write(codec.Read(result))))
         {
             throw new InvalidOperationException(
@@ -124,6 +154,33 @@ internal sealed partial class ReadCache(
         return response;
     }
 
+    // Orleans would otherwise collect a busy grain as idle, with its memory and its timers.
+    private async Task TouchAsync(RelayedCall call, Func<RelayedCall, Task<Response>> callOwner)
+    {
+        try
+        {
+            await callOwner(call).ConfigureAwait(false);
+        }
+        catch (Exception exception)
+        {
+            LogNotTouched(logger, call.Target, exception.Message);
+        }
+    }
+
+    private async Task ReturnPermitAsync(SiloRecord owner, SiloRecord self)
+    {
+        var call = new RelayedCall { Step = CacheStep.Renew, Sender = self.Id, Epoch = Permit.Returned };
+        try
+        {
+            call.Begin(ReturnTimeout, silo.Time, CancellationToken.None);
+            await links.SendAsync(owner, FrameKind.CallByHint, call).ConfigureAwait(false);
+        }
+        catch (Exception exception)
+        {
+            LogNotReturned(logger, owner.Address, exception.Message);
+        }
+    }
+
     private void Store(CachedGrain cached, SiloRecord owner, CacheGrant grant, TimeSpan askedAt, byte[] key, byte[] result)
     {
         HeldPermit permit;
@@ -132,6 +189,7 @@ internal sealed partial class ReadCache(
         {
             permit = table.Hold(owner, grant.Epoch, out isNew);
             permit.Extend(askedAt, grant.Duration);
+            cached.NoteTouch(askedAt, grant.TouchPeriod);
             if (!table.Store(cached, permit, key, result, Now))
             {
                 metrics.CacheOverflows.Add(1);
@@ -212,4 +270,10 @@ internal sealed partial class ReadCache(
 
     [LoggerMessage(6371, LogLevel.Debug, "Could not renew the permit for cached reads of silo {Silo}: {Reason}")]
     private static partial void LogNotRenewed(ILogger logger, string silo, string reason);
+
+    [LoggerMessage(6387, LogLevel.Debug, "Could not return the permit for cached reads to silo {Silo}: {Reason}")]
+    private static partial void LogNotReturned(ILogger logger, string silo, string reason);
+
+    [LoggerMessage(6388, LogLevel.Debug, "Could not repeat a cached read to keep {Grain} active: {Reason}")]
+    private static partial void LogNotTouched(ILogger logger, GrainId grain, string reason);
 }

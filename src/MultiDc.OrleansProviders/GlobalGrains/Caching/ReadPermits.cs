@@ -1,5 +1,7 @@
 using Microsoft.Extensions.Logging;
+using MultiDc.OrleansProviders.GlobalGrains.Core;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
+using MultiDc.OrleansProviders.GlobalGrains.Records;
 using MultiDc.OrleansProviders.GlobalGrains.Relay;
 using Orleans.Serialization.Invocation;
 
@@ -7,9 +9,11 @@ namespace MultiDc.OrleansProviders.GlobalGrains.Caching;
 
 /// <summary>Carries out what <see cref="PermitTable"/> decides in the silo that owns a grain.</summary>
 internal sealed partial class ReadPermits(
-    LocalSilo silo, IRelayLinks links, IReadCodec codec, CacheScopeProbe probeScope, GlobalGrainMetrics metrics,
-    ILogger<ReadPermits> logger)
+    LocalSilo silo, IRelayLinks links, IReadCodec codec, CacheScopeProbe probeScope, IdleTimeoutProbe probeIdleTimeout,
+    GlobalGrainMetrics metrics, ILogger<ReadPermits> logger)
 {
+    private const int TouchesPerIdleTimeout = 10;
+
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(50);
 
     private readonly Lock gate = new();
@@ -49,12 +53,34 @@ internal sealed partial class ReadPermits(
             grant = ownership.IsValid ? PermitTable.GrantAfterRead(listing, reads, lease.TimeLeft, Now) : null;
         }
 
-        return grant is null ? attempt : new(Response.FromResult(grant with { Result = codec.Write(response), IsShared = isShared }));
+        if (grant is null)
+        {
+            return attempt;
+        }
+
+        var idleTimeout = probeIdleTimeout(ownership.Context);
+        var touchPeriod = idleTimeout == Timeout.InfiniteTimeSpan ? TimeSpan.Zero : idleTimeout / TouchesPerIdleTimeout;
+        return new(Response.FromResult(grant with { Result = codec.Write(response), IsShared = isShared, TouchPeriod = touchPeriod }));
     }
 
     /// <summary>Returns a response without a grant if the permit has ended.</summary>
     public async Task<Response> RenewAsync(string reader, long epoch)
     {
+        if (epoch == Permit.Returned)
+        {
+            lock (gate)
+            {
+                table.TakeBack(reader, Now);
+            }
+
+            return Response.Completed;
+        }
+
+        if (FindReachable(reader) is null)
+        {
+            return Response.Completed;
+        }
+
         Permit? permit;
         CacheGrant grant;
         Task earlierRevocations;
@@ -79,17 +105,9 @@ internal sealed partial class ReadPermits(
     /// <summary>Runs a call that may change the grain's memory, as soon as no reader can use a cached result.</summary>
     public async Task ChangeAsync(Ownership ownership, ActivationReads reads, Func<Task> invoke)
     {
-        IReadOnlyList<Revocation> begun;
-        Task revoked;
-        lock (gate)
-        {
-            begun = table.BeginChange(ownership.Grain, reads, Now);
-            revoked = WaitForRevocationsOf(ownership.Grain);
-        }
-
+        var revoked = BeginChange(ownership.Grain, reads, out var hasRevoked);
         try
         {
-            Send(begun);
             await revoked;
             await invoke();
         }
@@ -97,10 +115,14 @@ internal sealed partial class ReadPermits(
         {
             lock (gate)
             {
-                PermitTable.EndChange(reads, hasRevoked: begun.Count > 0, Now);
+                PermitTable.EndChange(reads, hasRevoked, Now);
             }
         }
     }
+
+    /// <summary>A deactivation is a changing call that never ends. Completes when no reader can use a result of the grain.</summary>
+    public Task EndReadsAsync(Ownership ownership) =>
+        ownership.Reads is { } reads ? BeginChange(ownership.Grain, reads, out _) : Task.CompletedTask;
 
     /// <summary>
     /// Completes when no reader can use a result of the grain's ended activations, which takes two seconds at most. It must precede
@@ -137,6 +159,34 @@ internal sealed partial class ReadPermits(
         return Task.WhenAll(grains.Select(RevokeAsync));
     }
 
+    private Task BeginChange(GrainId grain, ActivationReads reads, out bool hasRevoked)
+    {
+        IReadOnlyList<Revocation> begun;
+        Task revoked;
+        lock (gate)
+        {
+            begun = table.BeginChange(grain, reads, Now);
+            revoked = WaitForRevocationsOf(grain);
+        }
+
+        Send(begun);
+        hasRevoked = begun.Count > 0;
+        return revoked;
+    }
+
+    // A reader that can call, but cannot be called, would delay the next write until its permit has expired.
+    private SiloRecord? FindReachable(string? id)
+    {
+        var state = silo.State;
+        if (id is null || !state.View.Silos.TryGetValue(id, out var reader))
+        {
+            return null;
+        }
+
+        var hasWay = links.Probe(reader) || Reachability.FindDetour(state, reader, silo.Random) is not null;
+        return hasWay && !state.View.IsWithdrawn(reader) ? reader : null;
+    }
+
     private CacheScope ScopeOf(Ownership ownership, RelayedCall call)
     {
         // During a deployment, only the caller's version of the method may have the attribute.
@@ -152,7 +202,7 @@ internal sealed partial class ReadPermits(
 
     private Listing? TryList(Ownership ownership, ActivationReads reads, SiloLease lease, RelayedCall call)
     {
-        if (call.Sender is null || !silo.View.Silos.TryGetValue(call.Sender, out var reader))
+        if (FindReachable(call.Sender) is not { } reader)
         {
             return null;
         }

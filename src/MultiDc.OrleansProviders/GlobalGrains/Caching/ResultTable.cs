@@ -5,7 +5,7 @@ using MultiDc.OrleansProviders.GlobalGrains.Records;
 namespace MultiDc.OrleansProviders.GlobalGrains.Caching;
 
 /// <summary>A result that may be used if its permit is still valid after it was found.</summary>
-internal readonly record struct CachedResult(byte[] Bytes, HeldPermit Permit);
+internal readonly record struct CachedResult(byte[] Bytes, HeldPermit Permit, CachedGrain Grain);
 
 /// <summary>
 /// The reader's side of cached reads: results within a memory budget, and their permits. It has no clock and does no I/O. Only
@@ -39,7 +39,7 @@ internal sealed class ResultTable(long maxBytes)
         }
 
         cached.WasUsed = true;
-        return new(found, results.Permit);
+        return new(found, results.Permit, cached);
     }
 
     /// <summary>Call this before a read is sent, and <see cref="EndRead"/> afterwards.</summary>

@@ -18,12 +18,15 @@ internal sealed class CallerTally
     public void CountCall() => Interlocked.Increment(ref allCalls);
 
     /// <summary>Counts a call from another cluster, when it arrives. True if the grain should move there.</summary>
-    public bool CountRemoteCall(string cluster, TimeSpan now)
+    /// <param name="cluster">The caller's cluster.</param>
+    /// <param name="now">The time.</param>
+    /// <param name="isCacheMiss">True if the caller has a cache, which may have answered its calls since the last one.</param>
+    public bool CountRemoteCall(string cluster, TimeSpan now, bool isCacheMiss = false)
     {
         lock (gate)
         {
             // A burst after a long silence is not yet a steady caller.
-            if (since is null || now - lastAt >= LeastTime)
+            if (since is null || (now - lastAt >= LeastTime && !isCacheMiss))
             {
                 Restart(now);
             }

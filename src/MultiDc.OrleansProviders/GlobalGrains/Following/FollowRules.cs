@@ -6,13 +6,13 @@ namespace MultiDc.OrleansProviders.GlobalGrains.Following;
 /// <summary>Decides whether a grain may move to the cluster of its callers. Pure, and safety never depends on it.</summary>
 internal static class FollowRules
 {
-    /// <summary>How long a grain stays after such a move, because each one discards its memory and timers.</summary>
+    /// <summary>How long a grain stays after such a move, because each one holds its calls and reads its state again.</summary>
     public static readonly TimeSpan Rest = TimeSpan.FromMinutes(5);
 
     /// <param name="state">The owner's silo.</param>
     /// <param name="grain">The grain.</param>
     /// <param name="cluster">The cluster of its callers.</param>
-    /// <param name="sinceMove">The time since it followed its callers here, or was too busy to leave. Null if neither happened.</param>
+    /// <param name="sinceMove">The time since it followed its callers here, or could not leave. Null if neither happened.</param>
     public static bool MayMove(SiloState state, GrainId grain, string cluster, TimeSpan? sinceMove)
     {
         if (sinceMove < Rest || state.Self is not { } self || state.IsStopping || state.View.Settings.Next is not null)
