@@ -17,6 +17,9 @@
 #elif defined(CACHE_SUCCESSOR) /* The successor grants permits too, while the first owner keeps a grain. */
 #define GRAINS 2
 #define OWNERS 2
+
+#elif defined(CACHE_STOP) /* The reader stops, and returns its permit. */
+#define READERS_STOP 1
 #endif
 
 #ifndef READERS
@@ -37,13 +40,17 @@
 #ifndef SLOW_REQUESTS /* Whether a request arrives in a separate step. */
 #define SLOW_REQUESTS 0
 #endif
+#ifndef READERS_STOP
+#define READERS_STOP 0
+#endif
 #ifndef PERMIT /* The longest grant, in ticks of the owner's clock. */
 #define PERMIT 2
 #endif
 
 mtype = {
     None, PermitOutlastsLease, CountsFromReply, NoMargin, WriteDoesNotWait, ReleaseDoesNotWait, ListedDuringWrite, OvertakenReplyIsKept,
-    RenewalBypasses, GrantBypasses, EpochStays, OldAcknowledgement, IgnoresOpenRevocation, ExtendsAtReply, KeyOmitsLease
+    RenewalBypasses, GrantBypasses, EpochStays, OldAcknowledgement, IgnoresOpenRevocation, ExtendsAtReply, KeyOmitsLease,
+    DeactivationDoesNotWait, HitAfterReturn
 };
 #ifndef MISTAKE
 #define MISTAKE None
@@ -82,7 +89,9 @@ typedef Reader {
     Revocation revocation[REVOCATIONS];
     byte expiresIn[OWNERS];
     byte listings; /* A set of activations. */
-    bit hasOldAcknowledgement
+    bit hasOldAcknowledgement;
+
+    bit hasStopped
 };
 
 Reader reader[READERS];
@@ -101,7 +110,8 @@ hidden byte r, k, g, found, granted, hitIsCurrent, seen[16];
 
 #define Activation(o, n) (GRAINS * (o) + (n))
 #define Key(x) (2 * (Planted(KeyOmitsLease) -> 0 : x.owner) + x.isVoid)
-#define IsUsable(n, e) (reader[n].entry[e].exists && reader[n].validFor[Key(reader[n].entry[e])] > 0)
+#define MayHit(n) (!reader[n].hasStopped || Planted(HitAfterReturn))
+#define IsUsable(n, e) (MayHit(n) && reader[n].entry[e].exists && reader[n].validFor[Key(reader[n].entry[e])] > 0)
 #define IsOpen(n, i, o) (reader[n].revocation[i].isOpen && reader[n].revocation[i].owner == (o))
 #define OpenTo(n, o) (IsOpen(n, 0, o) | IsOpen(n, REVOCATIONS - 1, o) << (REVOCATIONS - 1))
 #define IsOpenFor(n, i, o, e) (IsOpen(n, i, o) && reader[n].revocation[i].grain == (e))
@@ -261,6 +271,12 @@ end:
         When(Planted(OldAcknowledgement) && ours.isDelivered, me.hasOldAcknowledgement = true);
         When(!ours.isVoid, Void());
         Close() }
+#if READERS_STOP
+    :: d_step { !me.hasStopped -> me.hasStopped = true }
+
+    /* The permit has been returned. That ends each of its revocations, now or when it begins. */
+    :: d_step { ours.isOpen && me.hasStopped -> Reach(15, ours.deadline > 0, "reached returned-permit\n"); Close() }
+#endif
     od
 }
 
@@ -293,6 +309,8 @@ end:
     :: d_step {
         IsMovable && !Has(ended, this) && CanRevoke(this) ->
         ended = ended | Bit(this); changing = changing & ~Bit(this); Revoke(owner, grain); skip }
+    :: d_step { /* OnDeactivateAsync */
+        IsMovable && Has(ended, this) && (IsRevoked(owner, grain) || Planted(DeactivationDoesNotWait)) -> ChangeMemory() }
     :: d_step {
         IsMovable && Has(ended, this) && (IsRevoked(owner, grain) || Planted(ReleaseDoesNotWait)) ->
         Reach(8, leaseLeft > 0 && reader[0].validFor[0] > 0, "reached release-within-permit\n"); TakeOver() }

@@ -125,4 +125,8 @@ refute CACHE_GRAINS ExtendsAtReply hitIsCurrent
 verify CACHE_SUCCESSOR "${always[@]}" hit-from-successor
 refute CACHE_SUCCESSOR KeyOmitsLease hitIsCurrent
 
+verify CACHE_STOP "${always[@]}" returned-permit
+refute CACHE_STOP DeactivationDoesNotWait hitIsCurrent
+refute CACHE_STOP HitAfterReturn hitIsCurrent
+
 rm -rf "$work"

@@ -47,7 +47,7 @@ internal sealed class CachedReads(GrainWorld world)
         }
     }
 
-    private async Task ReadAsync(ModelSilo silo, GrainId grain, string user)
+    public async Task ReadAsync(ModelSilo silo, GrainId grain, string user)
     {
         var request = new ModelRequest(world.NextNumber(), grain, GrainMethod.CachedRead);
         var current = versions.GetValueOrDefault(grain);

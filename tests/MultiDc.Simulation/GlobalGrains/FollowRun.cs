@@ -9,6 +9,8 @@ internal sealed class FollowRun(GrainWorld world)
     private static readonly GrainId Busy = GrainWorld.Grains[0];
     private static readonly GrainId Shared = GrainWorld.Grains[1];
 
+    private GrainMethod[] methods = [GrainMethod.Read, GrainMethod.Buffer, GrainMethod.Write];
+
     private ModelCluster First => world.Clusters[0];
 
     private ModelCluster Second => world.Clusters[1];
@@ -20,24 +22,40 @@ internal sealed class FollowRun(GrainWorld world)
 
         // Those calls may have been one-way.
         await Task.Delay(TimeSpan.FromSeconds(1), world.Clock);
-        if (!world.Plan.IsCalm)
+        if (!world.Plan.IsCalm || (world.Plan.MovesWithoutLoss && world.Random.OneIn(2)))
         {
-            await CallFromAsync(Second, world.Plan.Length - world.Now);
+            await CallWithUnsavedMemoryAsync();
             return;
         }
 
-        var shared = OwnerOf(Shared);
+        if (world.Plan.MovesWithoutLoss)
+        {
+            methods = [GrainMethod.Read, GrainMethod.Write];
+        }
+
+        var shared = world.OwnerOf(Shared);
         await (world.Random.OneIn(4) ? StayAwayFromDrainedClusterAsync() : MoveAndRestAsync());
-        if (OwnerOf(Shared) != shared)
+        if (world.OwnerOf(Shared) != shared)
         {
             world.Report("NoNeedlessMove", $"{shared} has ended, although two clusters share its calls");
         }
     }
 
+    // The grain itself checks what a move makes it lose.
+    private async Task CallWithUnsavedMemoryAsync()
+    {
+        if (world.Plan.MovesWithoutLoss && world.Random.OneIn(3))
+        {
+            await CallAsync(First, Busy, GrainMethod.StartTimer).FailureAsync();
+        }
+
+        await CallFromAsync(Second, world.Plan.IsCalm ? MoveLimit : world.Plan.Length - world.Now);
+    }
+
     private async Task MoveAndRestAsync()
     {
         await CallFromAsync(Second, MoveLimit);
-        var moved = OwnerOf(Busy);
+        var moved = world.OwnerOf(Busy);
         if (moved?.Silo.Cluster != Second)
         {
             world.Report("GrainsFollowCallers", $"after {MoveLimit.TotalSeconds} s, {Busy} is not in the cluster of its only callers");
@@ -46,7 +64,7 @@ internal sealed class FollowRun(GrainWorld world)
         world.Note("Followed");
         var waitsForReturn = world.Random.OneIn(10);
         await CallFromAsync(First, waitsForReturn ? Rest - MoveLimit : MoveLimit);
-        if (OwnerOf(Busy) != moved)
+        if (world.OwnerOf(Busy) != moved)
         {
             world.Report("GrainsRest", $"{Busy} has moved twice within five minutes");
         }
@@ -54,7 +72,7 @@ internal sealed class FollowRun(GrainWorld world)
         if (waitsForReturn)
         {
             await CallFromAsync(First, 2 * MoveLimit);
-            if (OwnerOf(Busy)?.Silo.Cluster != First)
+            if (world.OwnerOf(Busy)?.Silo.Cluster != First)
             {
                 world.Report("GrainsFollowCallers", $"{Busy} has not followed its callers after its rest");
             }
@@ -63,11 +81,11 @@ internal sealed class FollowRun(GrainWorld world)
 
     private async Task StayAwayFromDrainedClusterAsync()
     {
-        var before = OwnerOf(Busy);
+        var before = world.OwnerOf(Busy);
         var orders = new GrainOperator(world);
         await orders.DrainAsync(Second);
         await CallFromAsync(Second, MoveLimit);
-        if (OwnerOf(Busy) != before)
+        if (world.OwnerOf(Busy) != before)
         {
             world.Report("NoNeedlessMove", $"{before} has ended, although the cluster of its callers is drained");
         }
@@ -80,7 +98,7 @@ internal sealed class FollowRun(GrainWorld world)
         List<Task> calls = [];
         for (var end = world.Now + duration; world.Now < end;)
         {
-            calls.Add(CallAsync(callers, Busy, world.Random.PickOf(GrainMethod.Read, GrainMethod.Buffer, GrainMethod.Write)));
+            calls.Add(CallAsync(callers, Busy, world.Random.PickOf(methods)));
             calls.Add(CallAsync(calls.Count % 4 == 1 ? First : Second, Shared, GrainMethod.Read));
             await world.Clock.SleepAsync(100, 400);
         }
@@ -105,7 +123,4 @@ internal sealed class FollowRun(GrainWorld world)
         caller.Clock.Post(TimeSpan.Zero, () => begun.SetResult(caller.CallAsync(request)));
         return begun.Task.Unwrap().WaitAsync(2 * world.Plan.CallTimeout, world.Clock);
     }
-
-    private ModelActivation? OwnerOf(GrainId grain) =>
-        world.Silos.Select(silo => silo.Find(grain)).FirstOrDefault(static one => one?.Ownership is { Revision: > 0, IsValid: true });
 }

@@ -26,7 +26,12 @@ internal static class GrainRun
         }
 
         var workload = new GrainWorkload(world);
-        var calls = world.Plan.FollowsCallers ? new FollowRun(world).RunAsync() : workload.RunAsync();
+        var calls = world.Plan switch
+        {
+            { HasSteadyReader: true } => new ReaderRun(world).RunAsync(),
+            { FollowsCallers: true } => new FollowRun(world).RunAsync(),
+            _ => workload.RunAsync(),
+        };
         var work = Task.WhenAll(calls, DisturbAsync(world), world.CachedReads.RunAsync());
         await RequireAsync(world, work, "a call, an order or the stop of a silo has not ended");
         await RequireAsync(world, Task.WhenAll(GrainWorld.Grains.Select(workload.WriteFromAllSilosAsync)), "a silo cannot reach a grain");

@@ -12,6 +12,9 @@ internal sealed record GrainRunPlan
     /// <summary>Earlier seeds have no cached reads, and their grains do not follow their callers.</summary>
     private const ulong FirstSeedWithCachedReads = 300_000;
 
+    /// <summary>In earlier seeds, grains follow their callers whatever they lose, and there is no <see cref="ReaderRun"/>.</summary>
+    private const ulong FirstSeedWithSafeMoves = 400_000;
+
     /// <summary>The number of silos in each cluster.</summary>
     public required int[] Silos { get; init; }
 
@@ -45,6 +48,12 @@ internal sealed record GrainRunPlan
     /// <summary>If true, the calls are those of <see cref="FollowRun"/>.</summary>
     public bool FollowsCallers { get; init; }
 
+    /// <summary>If true, only grains that lose nothing follow their callers.</summary>
+    public bool MovesWithoutLoss { get; init; }
+
+    /// <summary>If true, the calls are those of <see cref="ReaderRun"/>.</summary>
+    public bool HasSteadyReader { get; init; }
+
     /// <summary>Without faults, the checks also demand that calls succeed and that no state is lost from memory.</summary>
     public bool IsCalm => Faults is [] && Partition is null;
 
@@ -70,8 +79,13 @@ internal sealed record GrainRunPlan
             plan = plan with { HasCachedReads = !random.OneIn(3) };
             if (random.OneIn(8))
             {
-                return plan.WithFollowing();
+                return plan.WithFollowing() with { MovesWithoutLoss = seed >= FirstSeedWithSafeMoves && !random.OneIn(4) };
             }
+        }
+
+        if (seed >= FirstSeedWithSafeMoves && random.OneIn(12))
+        {
+            return (plan with { Faults = [] }).WithFollowing() with { MovesWithoutLoss = true, HasSteadyReader = true };
         }
 
         if (random.OneIn(3))
@@ -92,7 +106,8 @@ internal sealed record GrainRunPlan
         $"silos {string.Join('+', Silos)}, faults [{string.Join(' ', Faults)}], homes {Homes}, versions {HasVersions}, "
         + $"drains {HasDrains}, switches {HasSwitches}, migrations {HasMigrations}, latency {Latency.TotalMilliseconds} ms, "
         + $"monitoring clusters {MonitoringClusters}, partition {Partition}, replica lag {ReplicaLag.TotalMilliseconds} ms, "
-        + $"cached reads {HasCachedReads}, following {FollowsCallers}";
+        + $"cached reads {HasCachedReads}, following {FollowsCallers}, without loss {MovesWithoutLoss}, "
+        + $"steady reader {HasSteadyReader}";
 
     private static GrainRunPlan DrawWithoutMonitoring(RunRandom random)
     {

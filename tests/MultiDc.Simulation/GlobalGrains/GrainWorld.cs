@@ -43,5 +43,8 @@ internal sealed class GrainWorld : ModelWorld
 
     public override TimeSpan NextLatency() => FixedLatency ?? Random.Between(Plan.Latency / 10, Plan.Latency);
 
+    public ModelActivation? OwnerOf(GrainId grain) =>
+        Silos.Select(silo => silo.Find(grain)).FirstOrDefault(static one => one?.Ownership is { Revision: > 0, IsValid: true });
+
     public ModelSilo? PickSilo() => Silos.FindAll(static silo => !silo.Clock.IsKilled) is [_, ..] live ? Random.Pick(live) : null;
 }

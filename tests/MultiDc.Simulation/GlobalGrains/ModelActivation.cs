@@ -1,3 +1,4 @@
+using MultiDc.OrleansProviders.GlobalGrains.Caching;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using Orleans.Serialization.Invocation;
 
@@ -18,6 +19,7 @@ internal sealed class ModelActivation : IGrainContext
     private readonly TaskCompletionSource settled = new();
     private readonly TaskCompletionSource deactivated = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private DeactivationReason? reason;
+    private Task barrier = Task.CompletedTask;
     private bool hasActivated;
 
     public ModelActivation(GrainWorld world, ModelSilo silo, GrainId grain)
@@ -101,6 +103,7 @@ internal sealed class ModelActivation : IGrainContext
         {
             reason = deactivationReason;
             world.Note("Deactivating", this, deactivationReason.Description);
+            barrier = Silo.Get<ReadPermits>().EndReadsAsync(Ownership);
             Silo.Clock.Post(TimeSpan.Zero, () => world.Watch(DeactivateAsync()));
         }
     }
@@ -172,6 +175,7 @@ internal sealed class ModelActivation : IGrainContext
         await activating.CancelAsync();
         TakeTurns();
         await idle.Task;
+        await barrier;
         var grainFailure = hasActivated ? await Grain.OnDeactivateAsync().WaitAsync(timeout.Token).FailureAsync() : null;
         var stopFailure = await lifecycle.StopAsync(timeout.Token).WaitAsync(timeout.Token).FailureAsync();
         var mayMigrate = IsMigrating && (grainFailure ?? stopFailure) is null && !Grain.IsOutdated && !timeout.IsCancellationRequested;

@@ -40,6 +40,9 @@ internal sealed class ModelGrain : IGrainMigrationParticipant, IModelMethods
 
     public bool HasConflictWhileOff { get; private set; }
 
+    /// <summary>True if it has something in memory that it cannot store.</summary>
+    public bool HasTimer { get; private set; }
+
     private ModelSilo Silo => activation.Silo;
 
     private GrainId Id => activation.GrainId;
@@ -73,6 +76,9 @@ internal sealed class ModelGrain : IGrainMigrationParticipant, IModelMethods
             case GrainMethod.Buffer or GrainMethod.Tick:
                 Change(request);
                 break;
+            case GrainMethod.StartTimer:
+                HasTimer = true;
+                break;
             case GrainMethod.CachedRead:
                 request.Result = world.CachedReads.ResultOf(Id);
                 break;
@@ -96,6 +102,17 @@ internal sealed class ModelGrain : IGrainMigrationParticipant, IModelMethods
 
     public async Task OnDeactivateAsync()
     {
+        if (world.Plan.MovesWithoutLoss && activation.Ownership.FollowsCallers && (HasTimer || HasUnsavedChanges))
+        {
+            world.Report("MovesLoseNothing", $"{activation} follows its callers with {(HasTimer ? "a timer" : "unsaved changes")}");
+        }
+
+        // This method may change whatever a cached read returns.
+        if (activation.Ownership.IsValid)
+        {
+            world.CachedReads.NoteChange(Id);
+        }
+
         if (HasUnsavedChanges && !IsOutdated)
         {
             // The ledger judges the outcome of this call.

@@ -26,6 +26,9 @@ internal enum GrainMethod
 
     /// <summary>A timer changes the state in memory.</summary>
     Tick,
+
+    /// <summary>Gives the activation a timer.</summary>
+    StartTimer,
 }
 
 /// <summary>One call of the application, and what has become of it.</summary>

@@ -71,8 +71,6 @@ internal sealed class ModelRuntime(GrainWorld world, ModelSilo silo)
             ? "a member has no lease"
             : null;
 
-    public bool FollowsCallers(Type grainClass) => world.Plan.FollowsCallers;
-
     public SiloAddress[] GetActiveSilos() => throw new NotSupportedException();
 
     public SiloStatus GetApproximateSiloStatus(SiloAddress siloAddress) => throw new NotSupportedException();

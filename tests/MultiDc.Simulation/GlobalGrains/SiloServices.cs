@@ -45,6 +45,7 @@ internal static class SiloServices
             .AddSingleton<IClusterDelivery>(runtime).AddSingleton<IGlobalGrainRules>(runtime)
             .AddSingleton<IRelayLinks>(links).AddSingleton<IRelayListener>(links).AddSingleton<IReadCodec, ModelCodec>()
             .AddSingleton<MigrationProbe>(new MigrationProbe(static activation => ((ModelActivation)activation).IsMigrating))
+            .AddSingleton<IGrainMemory, ModelMemory>().AddSingleton(new IdleTimeoutProbe(static _ => Timeout.InfiniteTimeSpan))
             .AddSingleton(new CacheScopeProbe(static (_, _) => CacheScope.AllCallers))
 
             // All that follows is the product's.
