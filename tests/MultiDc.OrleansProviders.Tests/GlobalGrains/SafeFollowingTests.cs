@@ -17,10 +17,8 @@ public sealed class SafeFollowingTests : IAsyncLifetime
     public Task DisposeAsync() => world.DisposeAsync();
 
     [Fact]
-    public async Task Grains_go_where_their_calls_come_from_unless_they_would_lose_something()
-    {
+    public async Task Grains_go_where_their_calls_come_from_unless_they_would_lose_something() =>
         await Task.WhenAll(BidFromAfarAsync(), ReadAndWriteAsync());
-    }
 
     private static void UseDefaults(ISiloBuilder silo) => silo.Services.AddSingleton<Auctioneer>()
         .PostConfigure<GrainTypeOptions>(static options =>
@@ -86,10 +84,9 @@ public sealed class SafeFollowingTests : IAsyncLifetime
                     Assert.Equal(written, await (row.EndsWith("cached") ? grain.CountCachedAsync() : grain.CountAsync()));
                 }
             }));
+            Assert.True(await AreInAsync("eu", grains[..2]), "A grain has left its readers.");
             return await AreInAsync("eu", grains) && ++roundsAtReaders == 20;
         });
-
-        Assert.True(await AreInAsync("eu", grains));
     }
 
     private T Grain<T>(string cluster, string key)

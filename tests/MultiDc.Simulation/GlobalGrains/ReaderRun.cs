@@ -1,3 +1,5 @@
+using MultiDc.OrleansProviders.GlobalGrains;
+
 namespace MultiDc.Simulation.GlobalGrains;
 
 /// <summary>A silo of the second cluster keeps reading a cached method, while the first cluster writes.</summary>
@@ -58,15 +60,17 @@ internal sealed class ReaderRun(GrainWorld world)
     private async Task StopReaderAsync()
     {
         await world.Clock.SleepAsync(1_000, 3_000);
-        var stopped = reader.StopAsync();
         if (world.Random.OneIn(2))
         {
-            await world.Clock.SleepAsync(1, 50);
+            // A stopping silo still makes calls while it hands over its grains.
+            await reader.Get<SiloUpkeep>().HandOverAsync(CancellationToken.None);
             await WriteAsync();
+            await world.Clock.SleepAsync(100, 300);
         }
 
-        await stopped;
         isReading = false;
+        await world.Clock.SleepAsync(300, 400);
+        await reader.StopAsync();
         reader.Cluster.SetStatus(reader, SiloStatus.Dead);
         reader.Clock.IsKilled = true;
         if (await WriteAsync() > WriteLimit)
