@@ -15,6 +15,9 @@ internal sealed record GrainRunPlan
     /// <summary>In earlier seeds, no method runs for longer than its caller waits, except in a partition.</summary>
     private const ulong FirstSeedWithSlowMethods = 400_000;
 
+    /// <summary>In earlier seeds, grains follow their callers whatever they lose, and there is no <see cref="ReaderRun"/>.</summary>
+    private const ulong FirstSeedWithSafeMoves = 400_000;
+
     /// <summary>The number of silos in each cluster.</summary>
     public required int[] Silos { get; init; }
 
@@ -51,6 +54,12 @@ internal sealed record GrainRunPlan
     /// <summary>If true, the calls are those of <see cref="FollowRun"/>.</summary>
     public bool FollowsCallers { get; init; }
 
+    /// <summary>If true, only grains that lose nothing follow their callers.</summary>
+    public bool MovesWithoutLoss { get; init; }
+
+    /// <summary>If true, the calls are those of <see cref="ReaderRun"/>.</summary>
+    public bool HasSteadyReader { get; init; }
+
     /// <summary>Without faults, the checks also demand that calls succeed and that no state is lost from memory.</summary>
     public bool IsCalm => Faults is [] && Partition is null;
 
@@ -76,8 +85,13 @@ internal sealed record GrainRunPlan
             plan = plan with { HasCachedReads = !random.OneIn(3) };
             if (random.OneIn(8))
             {
-                return plan.WithFollowing();
+                return plan.WithFollowing() with { MovesWithoutLoss = seed >= FirstSeedWithSafeMoves && !random.OneIn(4) };
             }
+        }
+
+        if (seed >= FirstSeedWithSafeMoves && random.OneIn(12))
+        {
+            return (plan with { Faults = [] }).WithFollowing() with { MovesWithoutLoss = true, HasSteadyReader = true };
         }
 
         if (random.OneIn(3))
@@ -99,7 +113,8 @@ internal sealed record GrainRunPlan
         $"silos {string.Join('+', Silos)}, faults [{string.Join(' ', Faults)}], homes {Homes}, versions {HasVersions}, "
         + $"drains {HasDrains}, switches {HasSwitches}, migrations {HasMigrations}, latency {Latency.TotalMilliseconds} ms, "
         + $"monitoring clusters {MonitoringClusters}, partition {Partition}, replica lag {ReplicaLag.TotalMilliseconds} ms, "
-        + $"cached reads {HasCachedReads}, following {FollowsCallers}, slow methods {HasSlowMethods}";
+        + $"cached reads {HasCachedReads}, following {FollowsCallers}, without loss {MovesWithoutLoss}, "
+        + $"steady reader {HasSteadyReader}, slow methods {HasSlowMethods}";
 
     private static GrainRunPlan DrawWithoutMonitoring(RunRandom random)
     {
