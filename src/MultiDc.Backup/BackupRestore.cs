@@ -219,7 +219,7 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
                 ? Existing(keyspace, after, isLast ? null : part.Last, cancellationToken).GetAsyncEnumerator(cancellationToken)
                 : AsyncEnumerable.Empty<KeyValueEntry>().GetAsyncEnumerator(cancellationToken);
             var hasExisting = await existing.MoveNextAsync().ConfigureAwait(false);
-            foreach (var entry in entries)
+            foreach (var entry in entries.Where(static entry => !OrleansKey.IsOfRunningSilo(entry.Key.Span)))
             {
                 if (entry.Lease != 0 && HeldLocks.IsPlace(entry.Key.Span))
                 {
@@ -387,7 +387,8 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
         KeyspaceDescriptor keyspace, byte[]? after, byte[]? upTo, CancellationToken cancellationToken) =>
         keyspace.HasRegisters ? new RegisterScan(work, keyspace).RunAsync(after, upTo, cancellationToken)
         : PatientScan.RunAsync(work, keyspace.Name, after, upTo, cancellationToken)
-            .Where(static entry => entry.Lease.IsNone || !HeldLocks.IsPlace(entry.Key.Span));
+            .Where(static entry => entry.Lease.IsNone || !HeldLocks.IsPlace(entry.Key.Span))
+            .Where(static entry => !OrleansKey.IsOfRunningSilo(entry.Key.Span));
 
     // A creation is checked against the current ring, but a datacenter returns its own copy, which can lag.
     private async Task<bool> LearnsOfReplacementAsync(KeyspaceDescriptor keyspace, CancellationToken cancellationToken)

@@ -5,6 +5,8 @@ namespace MultiDc.Backup;
 /// <summary>Finds out whether a restore meets data that it could change.</summary>
 internal static class LiveKeys
 {
+    private const int FirstKeys = 2;
+
     /// <summary>True if one of these keyspaces exists and has keys.</summary>
     public static async Task<bool> AnyAsync(BackupWork work, IEnumerable<string> names, CancellationToken cancellationToken)
     {
@@ -33,14 +35,19 @@ internal static class LiveKeys
 
         async Task<bool> ScanAsync()
         {
-            var page = await work.Client.ScanPageAsync(keyspace.Name, default, 2, null, work.Timeout, cancellationToken)
+            var page = await work.Client.ScanPageAsync(keyspace.Name, default, FirstKeys, null, work.Timeout, cancellationToken)
                 .ConfigureAwait(false);
             if (page.Rejection is { } rejection)
             {
                 throw BackupProblem.Of(keyspace.Name, rejection.Reason, rejection.Detail);
             }
 
-            return page.Entries.Any(static entry => !HeldLocks.IsOfBackups(entry.Key.Span));
+            return page.Entries.Any(IsData) || (page.Entries.Count == FirstKeys
+                && await PatientScan.RunAsync(work, keyspace.Name, null, null, cancellationToken).AnyAsync(IsData, cancellationToken)
+                    .ConfigureAwait(false));
         }
     }
+
+    private static bool IsData(KeyValueEntry entry) =>
+        !HeldLocks.IsOfBackups(entry.Key.Span) && !OrleansKey.IsOfRunningSilo(entry.Key.Span);
 }

@@ -58,6 +58,10 @@ internal readonly record struct OrleansKey(OrleansKeyKind Kind, string Applicati
     public static bool IsIndexMark(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
         value.IsEmpty && Encoding.UTF8.GetString(key).Split('/') is [_, "index", _, "m", ['{', ..], ..];
 
+    /// <summary>A running silo keeps rewriting such a key, even in a new system. So a restore neither counts nor changes it.</summary>
+    public static bool IsOfRunningSilo(ReadOnlySpan<byte> key) => key.IndexOf("/running/{"u8) > 0
+        && Encoding.UTF8.GetString(key).Split('/') is [var application, "running", var tag, { Length: 32 }] && tag == $"{{{application}}}";
+
     public static bool IsMembershipTable(in BackupEntry entry) =>
         entry.Key.Span.EndsWith("}/table"u8) && entry.Key.Span.IndexOf("/clusters/{"u8) > 0 && Of(entry).Kind == OrleansKeyKind.Owned;
 
@@ -66,7 +70,7 @@ internal readonly record struct OrleansKey(OrleansKeyKind Kind, string Applicati
 
     private static OrleansKeyKind KindOf(string[] key, bool isVersion1, bool isJson) => key switch
     {
-        [_, "owners" or "ticks" or "uploads" or "clusters", ['{', ..], ..] when isVersion1 => OrleansKeyKind.Owned,
+        [_, "owners" or "ticks" or "uploads" or "clusters" or "running", ['{', ..], ..] when isVersion1 => OrleansKeyKind.Owned,
         [_, "global", ['{', ..], "status", _] or [_, "searched"] when isVersion1 => OrleansKeyKind.Owned,
         [_, "index", _, "e" or "m" or "b", .., [.., '}']] when isVersion1 => OrleansKeyKind.Owned,
         [_, "index", "workers" or "audits", _] when isJson => OrleansKeyKind.Owned,

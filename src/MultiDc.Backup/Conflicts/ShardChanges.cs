@@ -182,7 +182,8 @@ internal sealed class ShardChanges(SystemWork work, KeyspaceDescriptor keyspace,
             // Locks come and go, and are never restored.
             foreach (var change in batch.Events)
             {
-                if (change.Entry is null && IsAfterStart(change.Key, batch.Revision) && !HeldLocks.IsPlace(change.Key.Span))
+                if (change.Entry is null && IsAfterStart(change.Key, batch.Revision) && !HeldLocks.IsPlace(change.Key.Span)
+                    && !OrleansKey.IsOfRunningSilo(change.Key.Span))
                 {
                     RememberDelete(change.Key, batch.Revision);
                 }

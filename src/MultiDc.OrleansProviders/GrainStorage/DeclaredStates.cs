@@ -98,7 +98,7 @@ internal sealed class DeclaredStates(IServiceProvider services)
     {
         var contract = OrleansJournals.Provider.Type;
         var provider = type.GetCustomAttributes<LogConsistencyProviderAttribute>().FirstOrDefault() is { } named
-            ? services.GetRequiredKeyedService(contract, named.ProviderName)
+            ? services.GetKeyedService(contract, named.ProviderName)
             : services.GetService(contract);
         return OrleansJournals.StoredTypeOf(journaled, provider);
     }

@@ -16,6 +16,9 @@ internal static class OrleansTypes
     /// <summary>That package is experimental and its types still change, so only its namespace is used.</summary>
     public static bool IsOfDurableState(Type? type) => type?.Namespace == "Orleans.Journaling";
 
+    /// <inheritdoc cref="IsOfDurableState"/>
+    public static bool IsOfDurableJobs(Type type) => type.Namespace == "Orleans.DurableJobs";
+
     /// <summary>True if Orleans has found no silo for a call to this grain, as when its cluster stops.</summary>
     public static bool IsUnplaced(Exception exception, GrainId grain) => PlacementFailures.IsMarked(exception, grain);
 }

@@ -44,6 +44,9 @@ internal sealed class ApplicationKeys(string application)
 
     public string AllConsumers => $"{AllGlobal}consumers/";
 
+    /// <summary>The silos that run without global grains. They share a shard, so their revisions tell which came first.</summary>
+    public string AllRunning => $"{application}/running/{{{application}}}/";
+
     /// <summary>Exists for a day after a silo began to search for unused parts.</summary>
     public string LastSearch => $"{application}/searched";
 
@@ -136,6 +139,8 @@ internal sealed class ApplicationKeys(string application)
 
     /// <summary>The name of a lock, not a key.</summary>
     public string SiloLock(string lease) => $"{AllGlobal}silos/{lease}";
+
+    public string RunningSilo(Guid id) => $"{AllRunning}{id:N}";
 
     public string SiloStatus(string lease) => $"{AllGlobal}status/{lease}";
 
