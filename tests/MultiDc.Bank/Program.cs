@@ -5,6 +5,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using MultiDc.Bank;
 using MultiDc.Bank.Streams;
+using MultiDc.OrleansProviders;
 using Orleans.Configuration;
 
 // One silo with its callers. The drill gives orders on standard input, and judges the file of events.
@@ -38,8 +39,12 @@ builder.UseOrleans(silo =>
     if (mode != "plain")
     {
         // A key such as "dc2/7" names its home. So each fault meets grains, and they return afterwards.
-        silo.UseMultiDcGlobalGrains(static options =>
-            (options.AllApplicationGrains, options.Home) = (true, static grain => $"{grain.Key}".Split('/')[0]));
+        silo.UseMultiDcGlobalGrains(static options => options.Home = static grain => $"{grain.Key}".Split('/')[0]);
+    }
+    else
+    {
+        // The drill must notice that each cluster has its own copies.
+        silo.Configure<MultiDcGlobalGrainOptions>(static options => options.AllApplicationGrains = false);
     }
 
     if (hasStreams)

@@ -3,6 +3,7 @@ using MultiDc.AspNetCore;
 using MultiDc.Client.Hosting;
 using MultiDc.EndToEnd.Application;
 using MultiDc.EndToEnd.Application.Streams;
+using MultiDc.OrleansProviders;
 using Orleans.Configuration;
 
 // A web server and a silo. By default, they store everything in the keyspace "default". The process ends when its input is closed.
@@ -35,6 +36,11 @@ builder.UseOrleans(silo =>
     if (streams.Exists())
     {
         StreamSetup.Add(silo, streams);
+    }
+    else
+    {
+        // These tests are about the providers, so each cluster has its own copies.
+        silo.Configure<MultiDcGlobalGrainOptions>(static options => options.AllApplicationGrains = false);
     }
 
     // With the default periods, a split could end before these tables are used again.

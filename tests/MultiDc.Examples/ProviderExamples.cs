@@ -28,7 +28,7 @@ internal static class ProviderExamples
         builder.UseOrleans(silo => silo
             .UseMultiDcClustering(options => options.Keyspace = "shop-cluster")   // or any other clustering provider
             .AddMultiDcGrainStorageAsDefault()
-            .UseMultiDcGlobalGrains(options => options.AllApplicationGrains = true));
+            .UseMultiDcGlobalGrains());
         #endregion
     }
 

@@ -30,6 +30,7 @@ public sealed class GlobalGrainTests(ITestOutputHelper output)
         [
             .. Enum.GetNames<GrainFault>(),
             .. Enum.GetNames<Partition>(),
+            .. Enum.GetNames<Rollout>(),
             "Detour", "GrainHangs", "Relapse", "RestartWhileUnreachable", "CacheHit", "Renew", "Revoke", "Followed",
             "ActivationFailed", "CallFromDeactivation", "Drained", "GlobalGrainOutcomeUnknownException", "GlobalGrainUnavailableException",
             "LastWrite", "LateWriteLanded", "LateWriteRefused", "LeaseExpired", "Migrated",

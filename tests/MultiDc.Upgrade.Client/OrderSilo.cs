@@ -43,6 +43,9 @@ internal sealed class OrderSilo(IServiceProvider services)
         builder.UseOrleans(silo =>
         {
             silo.UseLocalhostClustering(port, gatewayPort: 0).AddMultiDcGrainStorageAsDefault();
+
+            // Each version runs as a cluster of its own.
+            silo.Configure<MultiDcGlobalGrainOptions>(static options => options.AllApplicationGrains = false);
             if (hasIndexes)
             {
                 silo.AddMultiDcGrainIndex(ByCustomer).AddMultiDcGrainIndex(ByTotal);

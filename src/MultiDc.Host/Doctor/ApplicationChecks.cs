@@ -68,7 +68,7 @@ internal static class ApplicationChecks
             yield return new(
                 $"No grain class of application {application.Name} is global. Each cluster activates its own copy of a grain, and the "
                 + "copies can disagree",
-                $"Call UseMultiDcApplication, or set AllApplicationGrains: {Rollout}");
+                $"Call UseMultiDcGlobalGrains, and leave AllApplicationGrains on: {Rollout}");
         }
     }
 
@@ -81,7 +81,9 @@ internal static class ApplicationChecks
             yield return new(
                 $"The global grains of application {application.Name} are {view.Settings.DescribeMode()}, so some grains can have an "
                 + "activation in each cluster",
-                $"Finish the rollout with 'multidc grains on': {Rollout}");
+                view.Settings.OffByOperator is []
+                    ? "Deploy the same classes to all silos, which then turn them on: docs/develop/global-grains.md#deploy-a-new-version"
+                    : $"Finish the rollout with 'multidc grains on': {Rollout}");
         }
 
         foreach (var cluster in view.Summarize().Where(static one => one.Silos > 0 && one.State != "open"))

@@ -85,8 +85,9 @@ internal sealed class GrainsCommand(Surroundings surroundings)
         string[] warnings = [.. Reachability.FindWarnings(view), .. DeployedClasses.FindAllWarnings(view)];
         if (isJson)
         {
+            var off = settings.Off.Except([GlobalSettings.UntilAgreed]).ToArray();
             JsonLine.Write(
-                surroundings.Out, new { settings.Off, Switching = settings.Next is not null, Clusters = clusters, Warnings = warnings });
+                surroundings.Out, new { Off = off, Switching = settings.Next is not null, Clusters = clusters, Warnings = warnings });
             return ExitCode.Done;
         }
 

@@ -5,8 +5,8 @@ namespace MultiDc.OrleansProviders;
 public sealed class GlobalGrainAttribute : Attribute;
 
 /// <summary>
-/// Each cluster has its own activations of this class, in spite of <see cref="MultiDcGlobalGrainOptions.AllApplicationGrains"/> or a base
-/// class with <see cref="GlobalGrainAttribute"/>.
+/// Each cluster has its own activations of this class, even if a base class has <see cref="GlobalGrainAttribute"/>. They share the stored
+/// state, so one can answer from outdated memory after another has written.
 /// </summary>
 [AttributeUsage(AttributeTargets.Class, Inherited = false)]
 public sealed class ClusterGrainAttribute : Attribute;

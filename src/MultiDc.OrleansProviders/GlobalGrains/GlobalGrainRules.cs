@@ -92,6 +92,9 @@ internal sealed class GlobalGrainRules(IServiceProvider services) : IGlobalGrain
         ];
     }
 
+    public string[] FindTransactionalTypes() =>
+        [.. manifests.LocalGrainManifest.Grains.Keys.Where(type => HasTransactions(ClassOf(type))).Select(static type => $"{type}")];
+
     /// <summary>Why the switch in a view must not happen, as far as this silo can see. Null if it may.</summary>
     public string? FindObjection(ApplicationView view)
     {
@@ -102,7 +105,7 @@ internal sealed class GlobalGrainRules(IServiceProvider services) : IGlobalGrain
             return $"'{transactional[true].First()}' and '{transactional[false].First()}' may share transactions. Switch them together";
         }
 
-        if (settings.Next is not [])
+        if (!settings.IsTurningOn)
         {
             return null;
         }
@@ -116,7 +119,7 @@ internal sealed class GlobalGrainRules(IServiceProvider services) : IGlobalGrain
 
         var types = services.GetRequiredService<GlobalTypes>();
         return local.Where(one => !GlobalTypes.IsGlobal(one.Value) && GlobalTypes.IsOfApplication(ClassOf(one.Key)))
-            .Where(one => types.Contains(one.Key))
+            .Where(one => types.Contains(one.Key) && !settings.WillBeOff(one.Key))
             .Select(one => $"'{one.Key}' is not global in a silo of cluster '{cluster}'. Finish the rollout first")
             .FirstOrDefault();
     }
@@ -159,6 +162,13 @@ internal sealed class GlobalGrainRules(IServiceProvider services) : IGlobalGrain
             return HasTransactions(grain)
                 ? "has transactional state, but is not global. A transaction could commit at another cluster's activation. Make it global."
                 : null;
+        }
+
+        // Orleans judges the owner of a job by the membership of its own cluster, so no shared storage would help.
+        if (grain.GetInterfaces().Concat(ParametersOf(grain)).Any(OrleansTypes.IsOfDurableJobs))
+        {
+            return "is global, and uses Orleans' durable jobs, which are lost with their cluster. "
+                + "Use reminders, or mark the class [ClusterGrain].";
         }
 
         const string OrAccept = "or set AllowUnfencedState if all clusters share that place.";

@@ -37,6 +37,20 @@ internal sealed class GlobalTypes(IClusterManifestProvider manifests)
         return !isOfOrleans && !OwnAssemblies.Contains(grainClass.Assembly.GetName().Name);
     }
 
+    /// <summary>True for the classes that <c>UseMultiDcGlobalGrains</c> makes global.</summary>
+    public static bool NeedsOneActivation(Type grainClass, MultiDcGlobalGrainOptions options)
+    {
+        if (Has<ClusterGrainAttribute>() || options.ClusterGrains.Contains(grainClass))
+        {
+            return false;
+        }
+
+        return Has<GlobalGrainAttribute>()
+            || (options.AllApplicationGrains && IsOfApplication(grainClass) && !Has<StatelessWorkerAttribute>());
+
+        bool Has<T>() => grainClass.IsDefined(typeof(T), inherit: true);
+    }
+
     /// <summary>The type without its generic arguments, as operators name it.</summary>
     public static string NameOf(GrainType type) =>
         $"{(GenericGrainType.TryParse(type, out var generic) ? generic.GetUnconstructedGrainType().GrainType : type)}";
@@ -93,18 +107,10 @@ internal sealed class GlobalTypes(IClusterManifestProvider manifests)
                 return;
             }
 
-            if (options.Value.IsOnlyForStreams || Has<ClusterGrainAttribute>() || options.Value.ClusterGrains.Contains(grainClass))
-            {
-                return;
-            }
-
-            if (Has<GlobalGrainAttribute>()
-                || (options.Value.AllApplicationGrains && IsOfApplication(grainClass) && !Has<StatelessWorkerAttribute>()))
+            if (!options.Value.IsOnlyForStreams && NeedsOneActivation(grainClass, options.Value))
             {
                 properties[Property] = "1";
             }
-
-            bool Has<T>() => grainClass.IsDefined(typeof(T), inherit: true);
         }
     }
 

@@ -22,10 +22,14 @@ internal sealed partial class LeaseDuties(
     // Orleans forwards the calls that were queued at a deactivated grain. No silo sees them until they activate the grain again.
     private static readonly TimeSpan ForwardingTime = TimeSpan.FromMilliseconds(250);
 
+    // Each attempt holds back the calls of its types for a moment.
+    private static readonly TimeSpan PauseAfterObjection = TimeSpan.FromSeconds(10);
+
     private readonly SiloClasses classes = rules.DescribeClasses();
+    private readonly string[] transactional = rules.FindTransactionalTypes();
     private readonly long beganAt = silo.Time.GetTimestamp();
     private readonly SiloReporter reporter = new(lease, silo, records);
-    private string[] loggedWarnings = [];
+    private TimeSpan? lastSwitchAt;
     private string mode = "on";
 
     private TimeSpan Now => silo.Time.GetElapsedTime(beganAt);
@@ -100,6 +104,28 @@ internal sealed partial class LeaseDuties(
 
         await ReportAsync(silo.State, ended);
         await records.ConcludeSwitchAsync(view, ended);
+        await FollowDeploymentAsync(view, ended);
+    }
+
+    private async Task FollowDeploymentAsync(ApplicationView view, CancellationToken ended)
+    {
+        if (view.Settings.Next is not null)
+        {
+            lastSwitchAt = Now;
+        }
+
+        var mustPause = view.Settings.Objection is not null && Now - lastSwitchAt < PauseAfterObjection;
+        if (mustPause || AutomaticSwitch.Plan(view, transactional) is not { } next)
+        {
+            return;
+        }
+
+        var planned = view.Settings with { Next = next, Objection = null };
+        lastSwitchAt = Now;
+        if (await records.TryWriteAsync(view, planned, ended))
+        {
+            LogSwitch(logger, planned.IsTurningOn ? "all silos agree on which classes are global" : view.Disagreements[0].Description);
+        }
     }
 
     private bool MustLeave(Ownership one) => (one.Claim is not null || one.IsOff) && ClaimRules.MustLeave(silo.State, one.Grain, one.IsOff);
@@ -138,14 +164,6 @@ internal sealed partial class LeaseDuties(
             mode = now;
             LogMode(logger, now == "on" ? LogLevel.Information : LogLevel.Warning, now);
         }
-
-        string[] found = [.. DeployedClasses.FindWarnings(view)];
-        foreach (var warning in found.Except(loggedWarnings))
-        {
-            LogDeployment(logger, warning);
-        }
-
-        loggedWarnings = found;
     }
 
     private async Task TidyAsync(CancellationToken ended)
@@ -176,6 +194,6 @@ internal sealed partial class LeaseDuties(
     [LoggerMessage(EventId = 6356, Message = "The upkeep of global grains has failed, and is repeated: {Reason}")]
     private static partial void LogFailed(ILogger logger, LogLevel level, string reason);
 
-    [LoggerMessage(6363, LogLevel.Warning, "The deployment of global grains is incomplete: {Warning}")]
-    private static partial void LogDeployment(ILogger logger, string warning);
+    [LoggerMessage(6390, LogLevel.Information, "This silo has begun a switch of global grains, because {Reason}")]
+    private static partial void LogSwitch(ILogger logger, string reason);
 }

@@ -9,9 +9,10 @@ public sealed class MultiDcGlobalGrainOptions : MultiDcProviderOptions
 {
     /// <summary>
     /// Makes all classes global, except stateless workers, those of Orleans and MultiDc, and those with
-    /// <see cref="ClusterGrainAttribute"/>. Default: only those with <see cref="GlobalGrainAttribute"/>.
+    /// <see cref="ClusterGrainAttribute"/>. If false, only classes with <see cref="GlobalGrainAttribute"/> are global, and all others
+    /// count as if they had <see cref="ClusterGrainAttribute"/>. Default: true.
     /// </summary>
-    public bool AllApplicationGrains { get; set; }
+    public bool AllApplicationGrains { get; set; } = true;
 
     /// <summary>Classes that count as if they had <see cref="ClusterGrainAttribute"/>, such as those of a library.</summary>
     public ISet<Type> ClusterGrains { get; } = new HashSet<Type>();

@@ -40,6 +40,8 @@ internal interface IGlobalGrainRules
 {
     SiloClasses DescribeClasses();
 
+    string[] FindTransactionalTypes();
+
     string? FindObjection(ApplicationView view);
 
     bool FollowsCallers(Type grainClass);

@@ -5,6 +5,7 @@ using MultiDc.Client.Locks;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
 using MultiDc.OrleansProviders.GlobalGrains.Relay;
+using MultiDc.OrleansProviders.SecondClusters;
 using MultiDc.OrleansProviders.Shared;
 
 namespace MultiDc.OrleansProviders.GlobalGrains;
@@ -99,7 +100,9 @@ internal sealed partial class SiloUpkeep(
             ?? throw new TimeoutException("MultiDc has not granted a lease in time");
 
         var lease = new SiloLease(record, held);
-        silo.BeginLease(lease, await watch.RefreshAsync(stop));
+        var firstView = await ReadFirstViewAsync(stop);
+        silo.Change(state => state.AwaitSwitchOf(rules.DescribeClasses().Global, firstView));
+        silo.BeginLease(lease, firstView);
         LogLease(logger, record.Cluster, record.Relay);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(held.Lost, stop);
         try
@@ -120,6 +123,14 @@ internal sealed partial class SiloUpkeep(
         {
             await Task.Delay(TimeToStop, silo.Time, stop);
         }
+    }
+
+    // A cluster without global grains may have started while this silo had no lease. One that starts from now on sees the lease.
+    private async Task<ApplicationView> ReadFirstViewAsync(CancellationToken stop)
+    {
+        var view = watch.RefreshAsync(stop);
+        await Task.WhenAll(view, services.GetService<ClusterAdmission>()?.CheckLeaseAsync(stop) ?? Task.CompletedTask);
+        return await view;
     }
 
     private async Task ServeAsync(SiloLease lease, CancellationToken ended)
@@ -169,6 +180,6 @@ internal sealed partial class SiloUpkeep(
     [LoggerMessage(6361, LogLevel.Information, "The global grain types of this silo are: {Types}")]
     private static partial void LogClasses(ILogger logger, string[] types);
 
-    [LoggerMessage(6362, LogLevel.Warning, "This silo has no global grain class. Mark a class [GlobalGrain], or set AllApplicationGrains")]
+    [LoggerMessage(6362, LogLevel.Warning, "This silo has no global grain class. Check [ClusterGrain] and AllApplicationGrains")]
     private static partial void LogNoClasses(ILogger logger);
 }

@@ -13,6 +13,7 @@ using MultiDc.OrleansProviders.OrleansInternals;
 using MultiDc.OrleansProviders.Ports;
 using MultiDc.OrleansProviders.Queueing;
 using MultiDc.OrleansProviders.Reminders;
+using MultiDc.OrleansProviders.SecondClusters;
 using MultiDc.OrleansProviders.Shared;
 using Orleans.Configuration;
 using Orleans.Metadata;
@@ -25,7 +26,7 @@ public static class MultiDcGlobalGrainExtensions
     // A prepared grain whose transaction manager was lost is blocked until it asks. Orleans' default is a minute.
     private static readonly TimeSpan TransactionPingPeriod = TimeSpan.FromSeconds(2);
 
-    /// <summary>Lets this silo run and call the classes with <see cref="GlobalGrainAttribute"/>.</summary>
+    /// <summary>Gives each grain of the application at most one activation over all clusters.</summary>
     /// <remarks>
     /// <para>
     /// Prerequisites: call this method in every silo and Orleans client of the application, and keep the state and reminders of global
@@ -34,9 +35,9 @@ public static class MultiDcGlobalGrainExtensions
     /// firewall between them.
     /// </para>
     /// <para>
-    /// Defaults: no grain is global until you mark its class with <see cref="GlobalGrainAttribute"/> or set
-    /// <see cref="MultiDcGlobalGrainOptions.AllApplicationGrains"/>. The application name, keyspace and connection are those of the default
-    /// grain storage. The relay listens on a free port, and a failed silo keeps its grains for 5 seconds.
+    /// Defaults: all grain classes are global, except stateless workers and those marked <see cref="ClusterGrainAttribute"/>. The
+    /// application name, keyspace and connection are those of the default grain storage. The relay listens on a free port, and a failed
+    /// silo keeps its grains for 5 seconds.
     /// </para>
     /// </remarks>
     /// <example>
@@ -44,7 +45,7 @@ public static class MultiDcGlobalGrainExtensions
     /// builder.UseOrleans(silo => silo
     ///     .UseMultiDcClustering(options => options.Keyspace = "shop-cluster")   // or any other clustering provider
     ///     .AddMultiDcGrainStorageAsDefault()
-    ///     .UseMultiDcGlobalGrains(options => options.AllApplicationGrains = true));
+    ///     .UseMultiDcGlobalGrains());
     /// </code>
     /// </example>
     public static ISiloBuilder UseMultiDcGlobalGrains(this ISiloBuilder builder) => builder.UseMultiDcGlobalGrains(static _ => { });
@@ -54,6 +55,7 @@ public static class MultiDcGlobalGrainExtensions
     {
         builder.Services.Configure(configureOptions)
             .PostConfigure<MultiDcGlobalGrainOptions>(static options => options.IsOnlyForStreams = false);
+        builder.Services.AddClusterAdmission(hasGlobalGrains: true);
         return builder.AddLeaseAndRelay();
     }
 

@@ -5,6 +5,7 @@ using MultiDc.OrleansProviders;
 using MultiDc.OrleansProviders.GrainStorage;
 using MultiDc.OrleansProviders.Hosting;
 using MultiDc.OrleansProviders.Queries;
+using MultiDc.OrleansProviders.SecondClusters;
 using Orleans.Configuration;
 using Orleans.Providers;
 using Orleans.Runtime.Hosting;
@@ -20,7 +21,7 @@ public static class MultiDcGrainStorageExtensions
     /// <para>
     /// Prerequisites: the silo must host MultiDc with <c>UseMultiDc</c>, or have a connection to MultiDc, such as the connection string
     /// <c>ConnectionStrings:multidc</c>. The keyspace must exist. Outside development, set <c>MultiDc:Application</c> to the same name in
-    /// all clusters.
+    /// all clusters. If there are several, call <c>UseMultiDcGlobalGrains</c> too, or the second one does not start.
     /// </para>
     /// <para>
     /// Defaults: the keyspace <c>default</c>, and the host's MultiDc client. State is stored as JSON, and a write is refused if data would
@@ -49,7 +50,7 @@ public static class MultiDcGrainStorageExtensions
     /// <para>
     /// Prerequisites: the silo must host MultiDc with <c>UseMultiDc</c>, or have a connection to MultiDc, such as the connection string
     /// <c>ConnectionStrings:multidc</c>. The keyspace must exist. Outside development, set <c>MultiDc:Application</c> to the same name in
-    /// all clusters.
+    /// all clusters. If there are several, call <c>UseMultiDcGlobalGrains</c> too, or the second one does not start.
     /// </para>
     /// <para>
     /// Defaults: the keyspace <c>default</c>, and the host's MultiDc client. State is stored as JSON, and a write is refused if data would
@@ -111,6 +112,7 @@ public static class MultiDcGrainStorageExtensions
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IIncomingGrainCallFilter, StorageCallFilter>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IConfigureGrainContextProvider, StorageCallFilter>());
         services.AddOrderedDeactivation();
+        services.AddClusterAdmission();
         services.TryAddSingleton<GrainIndexes>();
         services.TryAddSingleton<IGrainQueries, GrainQueries>();
         return services.AddGrainStorage(

@@ -7,6 +7,7 @@ using MultiDc.OrleansProviders.Hosting;
 using MultiDc.OrleansProviders.OrleansInternals;
 using MultiDc.OrleansProviders.Queueing;
 using MultiDc.OrleansProviders.Reminders;
+using MultiDc.OrleansProviders.SecondClusters;
 using MultiDc.OrleansProviders.Shared;
 using Orleans.Configuration;
 
@@ -77,6 +78,7 @@ public static class MultiDcReminderExtensions
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(static provider => provider.GetRequiredService<OpenTicks>());
         services.TryAddSingleton(static provider => ActivatorUtilities.CreateInstance<TickDelivery>(provider, TimeOf(provider)));
         services.AddOrderedDeactivation();
+        services.AddClusterAdmission();
 
         // It comes first, so that the application's own setting wins.
         services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<ReminderOptions>>(static provider =>

@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using MultiDc.Client;
+using MultiDc.OrleansProviders.SecondClusters;
 using MultiDc.OrleansProviders.Shared;
 
 namespace MultiDc.OrleansProviders.Hosting;
@@ -23,6 +24,7 @@ internal sealed partial class StartupWait(IServiceProvider services, DeferringLi
             await WaitAsync(options, cancellationToken).ConfigureAwait(false);
         }
 
+        await (services.GetService<ClusterAdmission>()?.CheckAsync(cancellationToken) ?? Task.CompletedTask).ConfigureAwait(false);
         await lifecycle.RunTasksAsync(cancellationToken).ConfigureAwait(false);
     }
 

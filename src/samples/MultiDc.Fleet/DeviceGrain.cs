@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Options;
+using MultiDc.OrleansProviders;
 using MultiDc.OrleansStreams;
 
 namespace MultiDc.Fleet;
@@ -17,7 +18,7 @@ internal interface IDeviceGrain : IGrainWithStringKey
 /// A device can be active in the cluster of each datacenter. MultiDc refuses the write of an activation that has not seen the last one, and
 /// Orleans then drops that activation. Memory can be behind too, so the calls that do not write read the state again.
 /// </summary>
-[GrainType("device")]
+[GrainType("device"), ClusterGrain]
 internal sealed partial class DeviceGrain(
     [PersistentState("device")] IPersistentState<Device> device, IOptions<FleetOptions> fleet, TimeProvider time,
     ILogger<DeviceGrain> logger) : Grain, IDeviceGrain, IRemindable

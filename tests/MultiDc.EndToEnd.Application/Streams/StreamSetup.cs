@@ -14,7 +14,6 @@ internal static class StreamSetup
         silo.AddMultiDcStreams(Provider, (MultiDcStreamOptions options) => settings.Bind(options));
         silo.UseMultiDcGlobalGrains(options =>
         {
-            options.AllApplicationGrains = true;
             options.LeaseTime = TimeSpan.FromMinutes(5);
             options.Home = grain => grain.Type == ReaderGrain.Type ? readers : null;
         });

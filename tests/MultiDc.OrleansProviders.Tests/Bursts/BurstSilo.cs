@@ -35,7 +35,7 @@ internal sealed partial class BurstSilo(ITestOutputHelper output) : IAsyncDispos
         async Task AddAsync(Action<ISiloBuilder> join, bool isApplication, params string[] more) => hosts.Push(await AppHost.StartAsync(
             builder => builder.UseOrleans(silo =>
             {
-                join(silo.AddMultiDcGrainStorageAsDefault());
+                join(silo.AddMultiDcGrainStorageAsDefault().WithClusterGrains());
                 if (isApplication && hasAllProviders)
                 {
                     silo.UseMultiDcReminderService().UseMultiDcGrainDirectoryAsDefault();

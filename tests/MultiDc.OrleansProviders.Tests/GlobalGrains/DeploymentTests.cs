@@ -60,21 +60,41 @@ public sealed class DeploymentTests(World world) : WorldTests(world), IAsyncLife
     }
 
     [Fact]
-    public async Task Clusters_that_disagree_on_a_class_warn_and_cannot_be_turned_on_until_they_agree()
+    public async Task The_silos_make_a_class_global_once_all_of_them_agree()
+    {
+        var type = ShopGrains.Define("Shop", Key);
+        await StartAsync("west", silo => DeployAsClusterGrain(silo, type));
+        Assert.Equal(1, await Visits("west").CountAsync());
+
+        // While west has a copy, east's activation gets no claim.
+        await World.StartAsync("east", configure: silo => silo.Deploy(type));
+        running.Add("east");
+        Assert.Equal(1, await Visits("east").CountAsync());
+        Assert.Null(await World.Orders.LocateAsync(Visits("east").GetGrainId(), default));
+        Assert.Equal([Key], (await World.Orders.ReadAsync(default)).Settings.OffUntilAgreed);
+
+        var disagreement = $"'{Key}' is global in a silo of cluster 'east', but not in a silo of 'west'";
+        Assert.Contains(disagreement, await WarningsAsync());
+        var refusal = await Assert.ThrowsAsync<MultiDcRejectedException>(() => World.Orders.TurnOnAsync(["east", "west"], default));
+        Assert.Contains(disagreement, refusal.Message);
+
+        await StartAsync("west", silo => silo.Deploy(type));
+        await World.UntilAsync(() => running.TrueForAll(silo => Service<LocalSilo>(silo).View.Settings is { Off: [], Next: null }));
+        Assert.Equal("1 2 3 4 5 6", await CountByTurnsAsync());
+        Assert.DoesNotContain(disagreement, await WarningsAsync());
+    }
+
+    [Fact]
+    public async Task What_an_operator_has_turned_off_stays_off_until_the_operator_turns_it_on()
     {
         var type = ShopGrains.Define("Shop", Key);
         await StartAsync("east", silo => silo.Deploy(type));
-        await StartAsync("west", silo => DeployAsClusterGrain(silo, type));
-        var disagreement = $"'{Key}' is global in a silo of cluster 'east', but not in a silo of 'west'";
-        var refusal = await Assert.ThrowsAsync<MultiDcRejectedException>(() => World.Orders.TurnOnAsync(["east", "west"], default));
-        Assert.Contains(disagreement, refusal.Message);
-        Assert.Contains(disagreement, await WarningsAsync());
-        await World.UntilAsync(() => World["west"].Log.Warnings().Contains(disagreement));
-
         await World.Orders.TurnOffAsync([], default);
-        Assert.DoesNotContain(disagreement, await WarningsAsync());
+        await StartAsync("west", silo => DeployAsClusterGrain(silo, type));
+        Assert.DoesNotContain(Key, await WarningsAsync());
         await Assert.ThrowsAsync<MultiDcRejectedException>(() => World.Orders.TurnOnAsync(["east", "west"], default));
         await StartAsync("west", silo => silo.Deploy(type));
+        Assert.Equal("1 1 2 2 3 3", await CountByTurnsAsync());
         await World.Orders.TurnOnAsync(["east", "west"], default);
         Assert.Equal("1 2 3 4 5 6", await CountByTurnsAsync());
     }

@@ -12,7 +12,7 @@ internal static class GlobalGrainsPage
         builder.UseOrleans(silo => silo
             .UseMultiDcClustering(options => options.Keyspace = "shop-cluster")   // or any other clustering provider
             .AddMultiDcGrainStorageAsDefault()
-            .UseMultiDcGlobalGrains(options => options.AllApplicationGrains = true));
+            .UseMultiDcGlobalGrains());
         #endregion
     }
 

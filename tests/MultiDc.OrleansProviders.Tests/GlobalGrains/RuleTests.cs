@@ -6,6 +6,7 @@ using MultiDc.OrleansProviders.GlobalGrains.Caching;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
 using MultiDc.OrleansProviders.GlobalGrains.Relay;
+using MultiDc.OrleansProviders.SecondClusters;
 using MultiDc.OrleansProviders.Shared;
 using MultiDc.OrleansProviders.Tests.SharedState;
 using Orleans.CodeGeneration;
@@ -39,6 +40,36 @@ public sealed class RuleTests : ProviderTests
         Assert.Contains("TallyGrain is global, but its reminders are not in MultiDc", problems);
         Assert.Contains("LeaseTime is 00:00:00", problems);
         Assert.DoesNotMatch("MergingDiaryGrain|TallyGrain", ProblemsOf(allowUnfenced: true));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Durable_jobs_are_refused_for_a_global_class_even_with_unfenced_state(bool isGlobal)
+    {
+        var type = ShopGrains.Define("Shop", "job", contract: "Orleans.DurableJobs.IDurableJobHandler");
+        var services = Silo(
+            silo => silo.Deploy(type).UseMultiDcGlobalGrains(options =>
+            {
+                options.AllowUnfencedState = true;
+                options.ClusterGrains.UnionWith(isGlobal ? [] : [type]);
+            }),
+            "MultiDc:Application=shop");
+
+        var problems = services.GetRequiredService<GlobalGrainRules>().FindProblems();
+
+        Assert.Equal(isGlobal, problems.Any(static one => one.Contains("jobGrain is global, and uses Orleans' durable jobs")));
+    }
+
+    [Fact]
+    public void The_call_alone_makes_all_classes_global_but_marked_ones()
+    {
+        var services = Silo(static silo => silo.UseMultiDcGlobalGrains(), "MultiDc:Application=shop");
+
+        var classes = services.GetRequiredService<GlobalGrainRules>().DescribeClasses();
+
+        Assert.Contains("cart", classes.Global);
+        Assert.Contains("near", classes.Cluster);
     }
 
     [Fact]
@@ -147,6 +178,8 @@ public sealed class RuleTests : ProviderTests
             string.Join(' ', Enum.GetValues<CacheStep>().Select(static step => $"{step}={step:D}")),
             Convert.ToHexString(serializer.SerializeToArray<object>(new CacheGrant(3, TimeSpan.FromSeconds(2), [1, 2], IsShared: true))),
             $"{OriginalCaller.Key} {Convert.ToHexString(serializer.SerializeToArray(OriginalCaller.ClaimOf(Given.Ada, Given.Ada)))}",
+            Line(keys.GlobalSettings, GlobalSettings.Default with { Off = GlobalSettings.ListOff(["cart"], ["stock"]) }),
+            Line(keys.RunningSilo(Guid.Empty), new RunningSilo("eu", Record.Address, "web-1", ["cart"], ["near"], IsAdmitted: true)),
         ];
         var file = Repository.PathOf("tests/MultiDc.OrleansProviders.Tests/Formats/global-grains-1-extended.txt");
         if (Environment.GetEnvironmentVariable("MULTIDC_REWRITE") == "1")
@@ -193,7 +226,7 @@ public sealed class RuleTests : ProviderTests
             silo => silo.AddMultiDcGrainStorageAsDefault().AddMultiDcGrainStorage("merging", static options => options.Keyspace = "other")
                 .UseInMemoryReminderService().AddLogStorageBasedLogConsistencyProvider().UseMultiDcGlobalGrains(options =>
                 {
-                    (options.AllApplicationGrains, options.AllowUnfencedState, options.LeaseTime) = (true, allowUnfenced, TimeSpan.Zero);
+                    (options.AllowUnfencedState, options.LeaseTime) = (allowUnfenced, TimeSpan.Zero);
                     options.ClusterGrains.Add(typeof(PurseGrain));
                 }),
             "MultiDc:Application=shop");

@@ -24,10 +24,17 @@ public abstract class VisitGrainBase : Grain, IVisitGrain
 /// <summary>Makes grain classes in projects of any name. Only the silos to which a test deploys such a class have it.</summary>
 internal static class ShopGrains
 {
-    public static Type Define(string project, string grainType)
+    public static Type Define(string project, string grainType, string? contract = null)
     {
         var module = AssemblyBuilder.DefineDynamicAssembly(new(project), AssemblyBuilderAccess.Run).DefineDynamicModule(project);
-        return module.DefineType($"{project}.{grainType}Grain", TypeAttributes.Public, typeof(VisitGrainBase)).CreateType();
+        var grain = module.DefineType($"{project}.{grainType}Grain", TypeAttributes.Public, typeof(VisitGrainBase));
+        if (contract is not null)
+        {
+            const TypeAttributes Interface = TypeAttributes.Public | TypeAttributes.Interface | TypeAttributes.Abstract;
+            grain.AddInterfaceImplementation(module.DefineType(contract, Interface).CreateType());
+        }
+
+        return grain.CreateType();
     }
 
     public static ISiloBuilder Deploy(this ISiloBuilder silo, Type grainClass) => silo

@@ -89,7 +89,7 @@ public sealed class RunningIndexTests : QueryTests
     private Task<AppHost> StartAsync(ClientFaults faults, string keyspace, Action<ISiloBuilder> addIndexes) => AppHost.StartAsync(builder =>
     {
         builder.Services.AddSingleton(Store.CreateClient(faults));
-        builder.UseOrleans(silo => addIndexes(silo.UseLocalhostClustering().AddMultiDcGrainStorageAsDefault(options =>
+        builder.UseOrleans(silo => addIndexes(silo.UseLocalhostClustering().WithClusterGrains().AddMultiDcGrainStorageAsDefault(options =>
         {
             options.Application = "shop";
             options.Keyspace = keyspace;

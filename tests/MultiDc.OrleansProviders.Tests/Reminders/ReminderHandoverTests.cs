@@ -83,7 +83,7 @@ public sealed class ReminderHandoverTests : ProviderTests
     private Task<AppHost> StartAsync(string cluster, params Type[] classes) => AppHost.StartAsync(builder => builder.UseOrleans(silo =>
     {
         World.KeepClasses(silo, classes);
-        silo.Configure<ClusterOptions>(options => options.ClusterId = cluster)
+        silo.Configure<ClusterOptions>(options => options.ClusterId = cluster).WithClusterGrains()
             .UseMultiDcClustering().AddMultiDcGrainStorageAsDefault().UseMultiDcReminderService(options => options.ClaimTicks = claimsTicks)
             .AddOutgoingGrainCallFilter(RejectFirstAttemptAsync).AddIncomingGrainCallFilter(FailLikeNestedCallAsync);
         silo.Services.AddSingleton(Store.CreateClient(Faults))

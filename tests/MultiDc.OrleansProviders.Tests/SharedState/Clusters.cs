@@ -58,7 +58,7 @@ public sealed class Clusters : IAsyncLifetime
                 .FirstOrDefault(one => one.Key.Cluster == cluster && Encoding.UTF8.GetString(write.Key.Span).Contains(one.Key.Grain))
                 .Value?.Invoke(),
         }));
-        silo.Configure<ClusterOptions>(options => options.ClusterId = clusterId)
+        silo.Configure<ClusterOptions>(options => options.ClusterId = clusterId).WithClusterGrains()
             .AddIncomingGrainCallFilter(call => Filters.TryGetValue($"{call.TargetId.Key}", out var filter) ? filter(call) : call.Invoke())
             .UseMultiDcClustering(options => options.Application = cluster)
             .AddMultiDcGrainStorageAsDefault(options => (options.Application, options.Time) = ("bank", SiloTime))

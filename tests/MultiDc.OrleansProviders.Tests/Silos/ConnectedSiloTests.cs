@@ -62,7 +62,7 @@ public sealed class ConnectedSiloTests : ProviderTests
         Assert.Distinct(all.SelectMany(static app => app.Received.Ticks));
 
         await others[1].Grain("ada").ForgetAsync();
-        Assert.Empty(await KeysAsync());
+        Assert.All(await KeysAsync(), static key => Assert.StartsWith("default/running/", key));
     }
 
     [Fact]
@@ -135,7 +135,7 @@ public sealed class ConnectedSiloTests : ProviderTests
         builder.Services.AddSingleton(Store.CreateClient(faults));
         builder.UseOrleans(silo =>
         {
-            silo.UseLocalhostClustering().AddMultiDcGrainStorageAsDefault().UseMultiDcReminderService();
+            silo.UseLocalhostClustering().AddMultiDcGrainStorageAsDefault().UseMultiDcReminderService().WithClusterGrains();
             configure?.Invoke(silo);
         });
     });

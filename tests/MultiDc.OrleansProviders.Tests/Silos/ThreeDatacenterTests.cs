@@ -223,7 +223,7 @@ public sealed class ThreeDatacenterTests(ThreeDatacenters shared) : IClassFixtur
                 builder.Services.Configure<MultiDcStorageOptions>("Default", options => options.Time = storageTime);
                 builder.UseOrleans(silo => configure?.Invoke(silo));
                 builder.UseOrleans(silo => silo
-                    .Configure<ClusterOptions>(options => options.ClusterId = clusterId ?? options.ClusterId)
+                    .Configure<ClusterOptions>(options => options.ClusterId = clusterId ?? options.ClusterId).WithClusterGrains()
                     .UseTransactions()
                     .Configure<TransactionalStateOptions>(static options => options.LockTimeout = TimeSpan.FromMinutes(1))
                     .AddMultiDcGrainStorage("copying", static options => options.CopyFrom = "Default")

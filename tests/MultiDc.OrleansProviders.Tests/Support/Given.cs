@@ -17,6 +17,10 @@ internal static class Given
 
     public static MemoryDisk NewDisk() => new(new(new MultiDcOptions().ClusterId, Guid.NewGuid()));
 
+    /// <summary>As if all classes were marked <see cref="ClusterGrainAttribute"/>, so that several clusters can run them.</summary>
+    public static ISiloBuilder WithClusterGrains(this ISiloBuilder silo) =>
+        silo.Configure<MultiDcGlobalGrainOptions>(static options => options.AllApplicationGrains = false);
+
     public static IGrainStorage Storage(this IServiceProvider services, string name = "Default") =>
         services.GetRequiredKeyedService<IGrainStorage>(name);
 

@@ -98,6 +98,7 @@ public sealed class DeploymentWorld : World
         })
         .UseMultiDcGlobalGrains(static options =>
         {
+            options.AllApplicationGrains = false;
             options.LeaseTime = TimeSpan.FromHours(10);
             options.Home = static grain => $"{grain.Key}".Split('/')[0];
         })

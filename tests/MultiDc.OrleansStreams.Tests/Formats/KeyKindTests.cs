@@ -49,6 +49,7 @@ public sealed class KeyKindTests
         ("Activation", Application.Activation("eu", Grain), OrleansKeyKind.Owned),
         ("Owner", Application.Owner(Grain), OrleansKeyKind.Owned),
         ("SiloStatus", Application.SiloStatus("lease"), OrleansKeyKind.Owned),
+        ("RunningSilo", Application.RunningSilo(Id), OrleansKeyKind.Owned),
         ("Consumer", Application.Consumer(new("cart", [])), OrleansKeyKind.Owned),
         ("Entry", Index.Entry(IndexValue.Of("ada")!, ApplicationKeys.TagOf(Grain)), OrleansKeyKind.Owned),
         ("Mark", Index.Mark(ApplicationKeys.TagOf(Grain)), OrleansKeyKind.Owned),

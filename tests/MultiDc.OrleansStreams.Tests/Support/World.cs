@@ -145,6 +145,7 @@ public class World : IAsyncLifetime
     public virtual void ConfigureSilo(ISiloBuilder silo) => silo.AddMultiDcStreams("events").AddMultiDcStreams("quick", MakeQuick)
         .AddBroadcastChannel("channel").UseMultiDcGlobalGrains(static options =>
         {
+            options.AllApplicationGrains = false;
             options.LeaseTime = TimeSpan.FromHours(10);
             options.Home = static grain => $"{grain.Key}".Split('/')[0];
         });

@@ -33,7 +33,7 @@ internal sealed class GrainFaults(GrainWorld world)
     {
         List<Task> faults = [];
         await world.Clock.SleepAsync(0, 4_000);
-        while (!world.Plan.IsCalm && world.Now < world.Plan.Length * 0.75)
+        while (world.Plan.Faults is not [] && world.Now < world.Plan.Length * 0.75)
         {
             if (world.PickSilo() is { } silo)
             {
@@ -44,6 +44,29 @@ internal sealed class GrainFaults(GrainWorld world)
         }
 
         await Task.WhenAll(faults);
+    }
+
+    public async Task ReplaceAsync(ModelSilo silo, GrainFault how)
+    {
+        if (silo.IsEnding)
+        {
+            return;
+        }
+
+        silo.IsEnding = true;
+        silo.Clock.IsKilled = how == GrainFault.Kill;
+        await (how == GrainFault.Stop ? silo.StopAsync() : world.Clock.SleepAsync(1, 4_000));
+        silo.Cluster.SetStatus(silo, SiloStatus.Dead);
+        if (how == GrainFault.Evict)
+        {
+            await world.Clock.SleepAsync(1, 4_000);
+        }
+
+        silo.Clock.IsKilled = true;
+        await world.Clock.SleepAsync(1, 3_000);
+
+        // A restart may be an upgrade or a rollback.
+        silo.Cluster.StartSilo(world.Plan.HasVersions ? (ushort)world.Random.Next(1, 3) : silo.Version);
     }
 
     private async Task InjectAsync(GrainFault fault, ModelSilo silo)
@@ -124,28 +147,5 @@ internal sealed class GrainFaults(GrainWorld world)
         world.BrokenLinks.Add(broken);
         await Task.Delay(length, world.Clock);
         world.BrokenLinks.Remove(broken);
-    }
-
-    private async Task ReplaceAsync(ModelSilo silo, GrainFault how)
-    {
-        if (silo.IsEnding)
-        {
-            return;
-        }
-
-        silo.IsEnding = true;
-        silo.Clock.IsKilled = how == GrainFault.Kill;
-        await (how == GrainFault.Stop ? silo.StopAsync() : world.Clock.SleepAsync(1, 4_000));
-        silo.Cluster.SetStatus(silo, SiloStatus.Dead);
-        if (how == GrainFault.Evict)
-        {
-            await world.Clock.SleepAsync(1, 4_000);
-        }
-
-        silo.Clock.IsKilled = true;
-        await world.Clock.SleepAsync(1, 3_000);
-
-        // A restart may be an upgrade or a rollback.
-        silo.Cluster.StartSilo(world.Plan.HasVersions ? (ushort)world.Random.Next(1, 3) : silo.Version);
     }
 }

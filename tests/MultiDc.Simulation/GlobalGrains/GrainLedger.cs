@@ -39,7 +39,7 @@ internal sealed class GrainLedger(GrainWorld world)
     {
         CheckOwner(activation);
         var grain = activation.Grain;
-        if (!activation.Ownership.IsOff && !grain.State.StartsWith(StateAt(grain.Key), StringComparison.Ordinal))
+        if (MustBeAlone(activation) && !grain.State.StartsWith(StateAt(grain.Key), StringComparison.Ordinal))
         {
             world.Report("NoStaleAnswer", $"{activation} answers {request} from '{grain.State}', but '{StateAt(grain.Key)}' is stored");
         }
@@ -106,7 +106,7 @@ internal sealed class GrainLedger(GrainWorld world)
 
     public void CheckLeases()
     {
-        foreach (var activation in world.Silos.SelectMany(static silo => silo.Catalog))
+        foreach (var activation in world.Silos.SelectMany(static silo => silo.Catalog).Where(static one => !one.IsCopy))
         {
             if (activation.Ownership.Lease is { } lease && IsGone(lease) && lease.IsHeld)
             {
@@ -114,6 +114,11 @@ internal sealed class GrainLedger(GrainWorld world)
             }
         }
     }
+
+    // A silo in which a type is not global activates it without a lease. So only a rollout that just removes such silos excludes copies.
+    private bool MustBeAlone(ModelActivation activation) => activation is { IsCopy: false, Ownership.IsOff: false }
+        && ($"{activation.GrainId.Type}" != RolloutRun.Type
+            || world.Plan is { Rollout: null } or { Rollout: Rollout.ToGlobal, Faults: [] });
 
     private bool IsGone(SiloLease lease) => world.Store.Find(MultiDcLocks.KeyOf(GrainWorld.Keys.SiloLock(lease.Record.Id))) is null;
 
@@ -149,6 +154,11 @@ internal sealed class GrainLedger(GrainWorld world)
     // The store has one claim for a grain. So this also fails where a second activation could answer, but happens not to be called.
     private void CheckOwner(ModelActivation activation)
     {
+        if (activation.IsCopy)
+        {
+            return;
+        }
+
         var ownership = activation.Ownership;
         var store = world.Store;
         if (IsGone(ownership.Lease!))
@@ -166,6 +176,10 @@ internal sealed class GrainLedger(GrainWorld world)
         else if (!ownership.IsOff && activation.Silo.Cluster == Drained)
         {
             world.Report("DrainIsComplete", $"{activation} serves a call in a drained cluster");
+        }
+        else if (MustBeAlone(activation) && world.Silos.Exists(silo => silo.Find(activation.GrainId) is { IsCopy: true }))
+        {
+            world.Report("NoCopyOfGlobal", $"{activation} serves a call with a claim, although another silo has a copy");
         }
         else if (IsAbandoned(activation.Silo))
         {

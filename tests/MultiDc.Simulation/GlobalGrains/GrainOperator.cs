@@ -9,6 +9,8 @@ internal sealed class GrainOperator(GrainWorld world)
     private readonly ApplicationOrders orders =
         new(new StoreConnection(world, world.Clock).Keyspace("default"), GrainWorld.Application, world.Clock);
 
+    private string? turnedOff;
+
     private GlobalSettings Settings => world.Store.Settings;
 
     /// <summary>At its end, all clusters are open and all types are on.</summary>
@@ -24,13 +26,17 @@ internal sealed class GrainOperator(GrainWorld world)
             }
             else if (plan.HasSwitches)
             {
-                await (Settings.Off is [] ? TurnOffAsync() : TurnOnAsync());
+                await (Settings.OffByOperator is [] ? TurnOffAsync() : TurnOnAsync());
             }
 
             await world.Clock.SleepAsync(plan.IsCalm ? 1_000 : 1, 5_000);
+            if (turnedOff is not null && !Settings.IsOffByOperator(turnedOff))
+            {
+                world.Report("OrdersStay", $"the operator has turned '{turnedOff}' off, but it is {Settings.DescribeMode()}");
+            }
         }
 
-        while (Settings is not { Drained: [], Off: [] })
+        while (Settings is not { Drained: [], OffByOperator: [] })
         {
             await (Settings.Drained is [] ? TurnOnAsync() : OpenAsync());
             await world.Clock.SleepAsync(1_000, 2_000);
@@ -51,10 +57,17 @@ internal sealed class GrainOperator(GrainWorld world)
         return TryAsync("Opened", orders.OpenAsync(Settings.Drained[0], CancellationToken.None));
     }
 
-    private Task TurnOffAsync() =>
-        TryAsync("TurnedOff", orders.TurnOffAsync(world.Random.OneIn(2) ? [] : [world.Random.Pick(GrainWorld.Types)], default));
+    private async Task TurnOffAsync()
+    {
+        string[] types = world.Random.OneIn(2) ? [] : [world.Random.Pick(GrainWorld.Types)];
+        turnedOff = await TryAsync("TurnedOff", orders.TurnOffAsync(types, default)) ? types.FirstOrDefault() : null;
+    }
 
-    private Task TurnOnAsync() => TryAsync("TurnedOn", orders.TurnOnAsync([.. world.Clusters.Select(static one => one.Name)], default));
+    private Task<bool> TurnOnAsync()
+    {
+        turnedOff = null;
+        return TryAsync("TurnedOn", orders.TurnOnAsync([.. world.Clusters.Select(static one => one.Name)], default));
+    }
 
     private async Task<bool> TryAsync(string outcome, Task order)
     {

@@ -48,6 +48,8 @@ internal static class GrainRun
     private static Task DisturbAsync(GrainWorld world) => world.Plan switch
     {
         { Partition: { } partition } => new PartitionRun(world, partition).RunAsync(),
+        { Rollout: { } rollout } => Task.WhenAll(
+            new RolloutRun(world, rollout).RunAsync(), new GrainFaults(world).RunAsync(), new GrainOperator(world).RunAsync()),
         { FollowsCallers: true, IsCalm: true } => Task.CompletedTask,
         _ => Task.WhenAll(new GrainFaults(world).RunAsync(), new GrainOperator(world).RunAsync()),
     };
@@ -56,6 +58,7 @@ internal static class GrainRun
     {
         foreach (var cluster in world.Clusters)
         {
+            cluster.HasCopies = world.Plan.Rollout == Rollout.ToGlobal;
             var version = cluster.Number == 0 ? 2 : 1;
             for (var i = 0; i < world.Plan.Silos[cluster.Number]; i++)
             {

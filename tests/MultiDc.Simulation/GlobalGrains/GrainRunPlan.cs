@@ -12,6 +12,9 @@ internal sealed record GrainRunPlan
     /// <summary>Earlier seeds have no cached reads, and their grains do not follow their callers.</summary>
     private const ulong FirstSeedWithCachedReads = 300_000;
 
+    /// <summary>In earlier seeds, all silos have the same global types.</summary>
+    private const ulong FirstSeedWithRollouts = 400_000;
+
     /// <summary>The number of silos in each cluster.</summary>
     public required int[] Silos { get; init; }
 
@@ -45,10 +48,13 @@ internal sealed record GrainRunPlan
     /// <summary>If true, the calls are those of <see cref="FollowRun"/>.</summary>
     public bool FollowsCallers { get; init; }
 
-    /// <summary>Without faults, the checks also demand that calls succeed and that no state is lost from memory.</summary>
-    public bool IsCalm => Faults is [] && Partition is null;
+    /// <summary>If set, a deployment changes whether a type is global. See <see cref="RolloutRun"/>.</summary>
+    public Rollout? Rollout { get; init; }
 
-    public TimeSpan Length => TimeSpan.FromSeconds(Faults is [] ? 12 : 20) * (FollowsCallers && !IsCalm ? 2 : 1);
+    /// <summary>Without faults, the checks also demand that calls succeed and that no state is lost from memory.</summary>
+    public bool IsCalm => Faults is [] && Partition is null && Rollout is null;
+
+    public TimeSpan Length => TimeSpan.FromSeconds(Faults is [] && Rollout is null ? 12 : 20) * (FollowsCallers && !IsCalm ? 2 : 1);
 
     public TimeSpan CallTimeout => TimeSpan.FromSeconds(IsCalm ? 30 : 6);
 
@@ -63,6 +69,15 @@ internal sealed record GrainRunPlan
         if (seed >= FirstSeedWithLaggingReplicas)
         {
             plan = plan with { ReplicaLag = TimeSpan.FromMilliseconds(random.PickOf(30, 300, 3_000, 60_000)) };
+        }
+
+        if (seed >= FirstSeedWithRollouts && random.OneIn(5))
+        {
+            return plan with
+            {
+                Rollout = random.OneIn(3) ? GlobalGrains.Rollout.ToClusterGrain : GlobalGrains.Rollout.ToGlobal,
+                MonitoringClusters = plan.Silos.Length,
+            };
         }
 
         if (seed >= FirstSeedWithCachedReads)
@@ -92,7 +107,7 @@ internal sealed record GrainRunPlan
         $"silos {string.Join('+', Silos)}, faults [{string.Join(' ', Faults)}], homes {Homes}, versions {HasVersions}, "
         + $"drains {HasDrains}, switches {HasSwitches}, migrations {HasMigrations}, latency {Latency.TotalMilliseconds} ms, "
         + $"monitoring clusters {MonitoringClusters}, partition {Partition}, replica lag {ReplicaLag.TotalMilliseconds} ms, "
-        + $"cached reads {HasCachedReads}, following {FollowsCallers}";
+        + $"cached reads {HasCachedReads}, following {FollowsCallers}, rollout {Rollout}";
 
     private static GrainRunPlan DrawWithoutMonitoring(RunRandom random)
     {

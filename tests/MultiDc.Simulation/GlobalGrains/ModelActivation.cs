@@ -26,7 +26,11 @@ internal sealed class ModelActivation : IGrainContext
         Silo = silo;
         GrainId = grain;
         Number = world.NextNumber();
-        silo.Get<ActivationGuard>().Configure(this);
+        if (!IsCopy)
+        {
+            silo.Get<ActivationGuard>().Configure(this);
+        }
+
         Grain = new(world, this);
     }
 
@@ -37,6 +41,9 @@ internal sealed class ModelActivation : IGrainContext
     public GrainId GrainId { get; }
 
     public ModelGrain Grain { get; }
+
+    /// <summary>True if its type is not global in its silo. It then has no <see cref="Ownership"/>.</summary>
+    public bool IsCopy => Silo.HasCopies && $"{GrainId.Type}" == RolloutRun.Type;
 
     public Ownership Ownership => (Ownership)components[typeof(Ownership)]!;
 
@@ -155,7 +162,7 @@ internal sealed class ModelActivation : IGrainContext
         ModelCluster.Import(message.Context);
         var request = message.Request;
         var call = new FilterContext(request, message.Version, _ => Grain.InvokeAsync(request)) { TargetContext = this };
-        var failure = await Silo.Get<ActivationGuard>().InvokeAsync(call, Ownership).FailureAsync();
+        var failure = await (IsCopy ? call.Invoke() : Silo.Get<ActivationGuard>().InvokeAsync(call, Ownership)).FailureAsync();
         if (failure is null)
         {
             world.Ledger.Answered(this, request);

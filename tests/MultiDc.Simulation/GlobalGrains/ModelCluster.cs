@@ -27,6 +27,9 @@ internal sealed class ModelCluster(GrainWorld world, int number) : IClusterMembe
     /// <summary>Until then, it has no links to the other clusters.</summary>
     public TimeSpan CutUntil { get; set; }
 
+    /// <summary>What its next silos have for <see cref="ModelSilo.HasCopies"/>.</summary>
+    public bool HasCopies { get; set; }
+
     public IReadOnlyList<ModelSilo> Members => members;
 
     public ClusterMembershipSnapshot CurrentSnapshot { get; private set; } = null!;

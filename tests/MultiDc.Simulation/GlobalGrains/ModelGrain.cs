@@ -123,7 +123,7 @@ internal sealed class ModelGrain : IGrainMigrationParticipant, IModelMethods
         State += MarkOf(request);
 
         // Nobody learns of the changes of a former owner.
-        if (activation.Ownership.IsValid)
+        if (activation is { IsCopy: false, Ownership.IsValid: true })
         {
             world.CachedReads.NoteChange(Id);
         }
@@ -169,7 +169,7 @@ internal sealed class ModelGrain : IGrainMigrationParticipant, IModelMethods
                 [Conditions.Is(Key, etag), .. Silo.Get<StateFence>().Of(Id, activation)], [Do.Put(Key, written)]);
             if (!result.Succeeded)
             {
-                HasConflictWhileOff = activation.Ownership.IsOff && world.Store.RevisionOf(Key) != etag;
+                HasConflictWhileOff = (activation.IsCopy || activation.Ownership.IsOff) && world.Store.RevisionOf(Key) != etag;
                 throw HasConflictWhileOff ? new OffConflictException() : new InconsistentStateException("the store has refused the write");
             }
 

@@ -22,6 +22,9 @@ internal sealed class ModelRuntime(GrainWorld world, ModelSilo silo)
         GrainWorld.Types.ToImmutableDictionary(GrainType.Create, static _ => Global),
         ImmutableDictionary<GrainInterfaceType, GrainInterfaceProperties>.Empty);
 
+    private static readonly GrainManifest ManifestWithCopies =
+        new(Manifest.Grains.SetItem(GrainType.Create(RolloutRun.Type), new(Global.Properties.Clear())), Manifest.Interfaces);
+
     public string Name => $"{silo}";
 
     public string SiloName => Name;
@@ -37,7 +40,7 @@ internal sealed class ModelRuntime(GrainWorld world, ModelSilo silo)
     // An evicted silo runs only until it learns of that.
     public SiloStatus CurrentStatus => silo.Status == SiloStatus.Dead ? SiloStatus.Active : silo.Status;
 
-    public GrainManifest LocalGrainManifest => Manifest;
+    public GrainManifest LocalGrainManifest => silo.HasCopies ? ManifestWithCopies : Manifest;
 
     public ClusterManifest Current { get; } = new(default, ImmutableDictionary<SiloAddress, GrainManifest>.Empty);
 
@@ -63,11 +66,17 @@ internal sealed class ModelRuntime(GrainWorld world, ModelSilo silo)
         };
     }
 
-    public SiloClasses DescribeClasses() =>
-        new(GrainWorld.Types, [], [], new Dictionary<string, ushort> { [ModelGrain.Interface] = silo.Version });
+    public SiloClasses DescribeClasses()
+    {
+        string[] copied = silo.HasCopies ? [RolloutRun.Type] : [];
+        var versions = new Dictionary<string, ushort> { [ModelGrain.Interface] = silo.Version };
+        return new([.. GrainWorld.Types.Except(copied)], copied, [], versions);
+    }
+
+    public string[] FindTransactionalTypes() => [];
 
     public string? FindObjection(ApplicationView view) =>
-        view.Settings.Next is [] && silo.Cluster.Members.Any(member => !view.Addresses.Contains(member.Address.ToParsableString()))
+        view.Settings.IsTurningOn && silo.Cluster.Members.Any(member => !view.Addresses.Contains(member.Address.ToParsableString()))
             ? "a member has no lease"
             : null;
 

@@ -23,6 +23,7 @@ internal sealed class ModelSilo
         this.world = world;
         Cluster = cluster;
         Version = version;
+        HasCopies = cluster.HasCopies;
         Address = SiloAddress.New(IPAddress.Loopback, 11_111, world.Silos.Count + 1);
         Clock = new(world, world.Random.Next(-MaxDriftPpm, MaxDriftPpm));
         Store = new(world, Clock);
@@ -34,6 +35,9 @@ internal sealed class ModelSilo
 
     /// <summary>Its version of the interface, which also serves callers with an older one.</summary>
     public ushort Version { get; }
+
+    /// <summary>True if <see cref="RolloutRun.Type"/> is not global in this silo.</summary>
+    public bool HasCopies { get; }
 
     public SiloAddress Address { get; }
 

@@ -64,11 +64,15 @@ internal sealed record SiloState(string Cluster, string Address, Func<GrainId, s
 
     private Move? LastMove { get; init; }
 
+    /// <summary>This silo's global types that others ran without a claim when its lease began, and that are not off yet.</summary>
+    private string[] Contested { get; init; } = [];
+
     public string DescribeLackOfLease() =>
         $"silo {Address} of cluster '{Cluster}' has no lease in MultiDc{(LeaseFailure is { } why ? $": {why.Message}" : "")}";
 
     /// <summary>True if the type must not be activated here until the switch has ended.</summary>
-    public bool IsClosed(GrainType type) => ClosedRevision == View.Revision && View.Settings.IsSwitching(type);
+    public bool IsClosed(GrainType type) => (ClosedRevision == View.Revision && View.Settings.IsSwitching(type))
+        || (Contested is not [] && Contested.Contains(GlobalTypes.NameOf(type)) && !View.Settings.IsOff(type));
 
     /// <summary>True if this silo has withdrawn because it is unreachable, and another silo can take its grains of this type.</summary>
     public bool MustGiveUp(GrainType type) =>
@@ -85,9 +89,20 @@ internal sealed record SiloState(string Cluster, string Address, Func<GrainId, s
         View = View,
         IsStopping = IsStopping,
         Links = Links,
+        Contested = Contested,
         Self = self,
         HasHadLease = true,
         ClosedRevision = firstView.Revision,
+    };
+
+    /// <summary>Closes the types of which another silo may have copies until they are off, because a claim would exclude nothing.</summary>
+    public SiloState AwaitSwitchOf(string[] globalTypes, ApplicationView view) => this with
+    {
+        Contested =
+        [
+            .. globalTypes.Intersect(DeployedClasses.AllOf(view).SelectMany(static classes => classes.Cluster))
+                .Where(type => !view.Settings.IsOff(GrainType.Create(type))),
+        ],
     };
 
     public SiloState WithoutLease() => this with { Self = null };
@@ -119,7 +134,7 @@ internal sealed record SiloState(string Cluster, string Address, Func<GrainId, s
     {
         var situation = SituationOf(followed);
         var move = LastMove?.Situation == situation ? LastMove with { Repeats = LastMove.Repeats + 1 } : new(situation, now, 0);
-        return this with { Seen = followed.Revision, Objection = null, LastMove = move };
+        return AwaitSwitchOf(Contested, followed) with { Seen = followed.Revision, Objection = null, LastMove = move };
     }
 
     public SiloState AfterObjection(ulong revision, string objection) => this with { Seen = revision, Objection = objection };

@@ -1,4 +1,5 @@
 using MultiDc.Client;
+using MultiDc.OrleansProviders.SecondClusters;
 using MultiDc.OrleansProviders.Shared;
 
 namespace MultiDc.OrleansProviders.GlobalGrains.Records;
@@ -43,10 +44,13 @@ internal sealed class ApplicationOrders(MultiDcKeyspace keyspace, string applica
     public Task TurnOffAsync(string[] types, CancellationToken cancellationToken) =>
         SwitchAsync(view => PlanOff(view, types), cancellationToken);
 
-    /// <param name="clusters">All clusters of the application. One whose silos take no lease could not be seen otherwise.</param>
+    /// <param name="clusters">All clusters of the application. One with neither leases nor records could not be seen otherwise.</param>
     /// <param name="cancellationToken">Ends the wait, but not the switch.</param>
-    public Task TurnOnAsync(string[] clusters, CancellationToken cancellationToken) =>
-        SwitchAsync(view => PlanOn(view, clusters), cancellationToken);
+    public async Task TurnOnAsync(string[] clusters, CancellationToken cancellationToken)
+    {
+        var running = await RunningSilo.ReadAllAsync(records, cancellationToken);
+        await SwitchAsync(view => PlanOn(view, clusters, running), cancellationToken);
+    }
 
     private static string[] PlanOff(ApplicationView view, string[] types)
     {
@@ -55,18 +59,27 @@ internal sealed class ApplicationOrders(MultiDcKeyspace keyspace, string applica
             throw Refuse(unknown);
         }
 
-        string[] off = [.. view.Settings.Off.Union(types)];
-        return types is [] || off.Contains(GlobalSettings.AllTypes) ? [GlobalSettings.AllTypes] : off;
+        string[] off = [.. view.Settings.OffByOperator.Union(types)];
+        return types is [] || off.Contains(GlobalSettings.AllTypes)
+            ? [GlobalSettings.AllTypes]
+            : GlobalSettings.ListOff([.. view.Settings.OffUntilAgreed.Except(off)], off);
     }
 
-    private static string[] PlanOn(ApplicationView view, string[] clusters)
+    private static string[] PlanOn(ApplicationView view, string[] clusters, StoredSilo[] running)
     {
         if (clusters.FirstOrDefault(name => !view.Clusters.Contains(name)) is { } missing)
         {
             throw Unknown(view, missing);
         }
 
-        return DeployedClasses.FindObjection(view) is { } objection ? throw Refuse(objection) : [];
+        var global = DeployedClasses.AllOf(view).SelectMany(static classes => classes.Global).ToHashSet();
+        if (running.Select(static one => one.Silo).FirstOrDefault(silo => global.Overlaps(silo.Unmarked.Concat(silo.Marked))) is { } old)
+        {
+            var address = SiloAddress.FromParsableString(old.Address);
+            throw Refuse($"silo {address} of cluster '{old.Cluster}' has no lease. Give all silos UseMultiDcGlobalGrains() first");
+        }
+
+        return DeployedClasses.FindObjection(view, stayingOff: []) is { } objection ? throw Refuse(objection) : [];
     }
 
     private static bool IsOpen(ApplicationView view, string cluster) =>
@@ -84,7 +97,12 @@ internal sealed class ApplicationOrders(MultiDcKeyspace keyspace, string applica
         await ChangeAsync(
             view => (wanted = off(view)).SequenceEqual(view.Settings.Off) ? null : view.Settings with { Next = wanted, Objection = null },
             cancellationToken);
-        if ((await UntilAsync(static _ => true, cancellationToken)).Settings is var settings && !settings.Off.SequenceEqual(wanted))
+        var settings = (await UntilAsync(static _ => true, cancellationToken)).Settings;
+
+        // The silos may have switched their own types right afterwards.
+        var isDone = settings.Off.SequenceEqual(wanted)
+            || (settings.Objection is null && settings.OffByOperator.SequenceEqual((settings with { Off = wanted }).OffByOperator));
+        if (!isDone)
         {
             throw Refuse(settings.Objection ?? "somebody has switched again");
         }

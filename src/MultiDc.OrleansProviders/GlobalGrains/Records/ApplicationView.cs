@@ -48,6 +48,9 @@ internal sealed class ApplicationView(
     /// <summary>The factor for the period of any work that concerns all silos. It keeps each silo's traffic constant.</summary>
     public int PeriodFactor => settings.Next is null ? Math.Max(1, Silos.Count / FewSilos) : 1;
 
+    /// <summary>The types that are global in some silos, but not in others.</summary>
+    public IReadOnlyList<Disagreement> Disagreements => field ??= [.. DeployedClasses.FindDisagreements(this)];
+
     public bool HasAllReports => Silos.Keys.All(statuses.ContainsKey);
 
     /// <summary>False while a silo does not monitor its links. It would still send grains to a withdrawn home.</summary>
@@ -115,9 +118,9 @@ internal sealed class ApplicationView(
 
         var answers = Silos.Values.Select(AnswerOf).ToArray();
         var objection = answers.FirstOrDefault(static one => one?.Objection is not null)?.Objection;
-        if (next is [])
+        if (settings.IsTurningOn)
         {
-            objection ??= DeployedClasses.FindObjection(this);
+            objection ??= DeployedClasses.FindObjection(this, next);
         }
 
         if (objection is not null)

@@ -1,21 +1,29 @@
 namespace MultiDc.OrleansProviders.GlobalGrains.Records;
 
+/// <summary>A type that is global in some silos, but not in others.</summary>
+internal sealed record Disagreement(string Type, string Description);
+
 /// <summary>Compares the grain classes that the silos of an application report. Pure.</summary>
 internal static class DeployedClasses
 {
     private const int MaxNamesShown = 20;
 
-    /// <summary>Why global grains cannot be turned on. Null if all silos agree on which types are global.</summary>
-    public static string? FindObjection(ApplicationView view) =>
-        FindDisagreements(view).Select(static one => $"{one.Description}. Finish the rollout first").FirstOrDefault();
+    /// <summary>Why global grains cannot be turned on. Null if all silos agree on the types that do not stay off.</summary>
+    public static string? FindObjection(ApplicationView view, string[] stayingOff) => view.Disagreements
+        .Where(one => !stayingOff.Contains(one.Type)).Select(static one => $"{one.Description}. Finish the rollout first").FirstOrDefault();
 
-    /// <summary>The types that can have two activations although the application's code makes them global.</summary>
+    /// <summary>Why types have an activation in each cluster, although no operator has turned them off.</summary>
     public static IEnumerable<string> FindWarnings(ApplicationView view)
     {
-        foreach (var one in FindDisagreements(view).Where(one => !view.Settings.IsOff(GrainType.Create(one.Type))))
+        var settings = view.Settings;
+        foreach (var one in view.Disagreements.Where(one => !settings.IsOffByOperator(one.Type)))
         {
-            yield return $"{one.Description}, so a grain can have two activations. Run 'multidc grains off' for this type, "
-                + "deploy the same setting to all silos, and then run 'multidc grains on'.";
+            yield return $"{one.Description}. Each cluster has its own activations of it until all silos agree.";
+        }
+
+        if (settings is { OffUntilAgreed: [_, ..], Objection: { } objection })
+        {
+            yield return $"The last switch of global grains was refused: {objection}.";
         }
     }
 
@@ -32,20 +40,23 @@ internal static class DeployedClasses
         }
 
         string[] known = [.. AllOf(view).SelectMany(static one => one.Global.Concat(one.Cluster)).Distinct()];
-        return names.Except([.. known, .. view.Settings.Off, GlobalSettings.AllTypes]).FirstOrDefault() is { } unknown
+        var settings = view.Settings;
+        var unknown = names.Except([.. known, .. settings.OffUntilAgreed, .. settings.OffByOperator, GlobalSettings.AllTypes])
+            .FirstOrDefault();
+        return unknown is not null
             ? $"no silo has the grain type '{unknown}'. Orleans calls a class CartGrain 'cart'. Known types: {List(known)}"
             : null;
     }
 
-    private static IEnumerable<SiloClasses> AllOf(ApplicationView view) => view.Silos.Values.Select(view.ClassesOf).OfType<SiloClasses>();
+    public static IEnumerable<SiloClasses> AllOf(ApplicationView view) => view.Silos.Values.Select(view.ClassesOf).OfType<SiloClasses>();
 
-    private static string List(string[] names)
+    public static string List(string[] names)
     {
         var shown = string.Join(", ", names.Order(StringComparer.Ordinal).Take(MaxNamesShown).DefaultIfEmpty("none"));
         return names.Length > MaxNamesShown ? $"{shown} and {names.Length - MaxNamesShown} more" : shown;
     }
 
-    private static IEnumerable<Disagreement> FindDisagreements(ApplicationView view)
+    public static IEnumerable<Disagreement> FindDisagreements(ApplicationView view)
     {
         var reporting = view.Silos.Values.Where(silo => view.Statuses.ContainsKey(silo.Id))
             .OrderBy(static silo => silo.Cluster, StringComparer.Ordinal).ToArray();
@@ -69,6 +80,4 @@ internal static class DeployedClasses
             }
         }
     }
-
-    private sealed record Disagreement(string Type, string Description);
 }

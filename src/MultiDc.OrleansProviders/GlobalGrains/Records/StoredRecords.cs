@@ -76,8 +76,11 @@ internal sealed record Claim(string Silo, Guid Activation)
     public static Claim ReservedFor(string cluster) => new("none", Guid.Empty) { Successor = cluster };
 }
 
-/// <summary>What operators have ordered. Without this record, all is on.</summary>
-/// <param name="Off">The grain types that still have an activation in each cluster, or <see cref="AllTypes"/>.</param>
+/// <summary>What operators and silos have ordered. Without this record, all is on.</summary>
+/// <param name="Off">
+/// The grain types that still have an activation in each cluster, or <see cref="AllTypes"/>. If the silos have turned types off, those come
+/// first, followed by <see cref="UntilAgreed"/>.
+/// </param>
 /// <param name="Next">During a switch: what <paramref name="Off"/> becomes when all silos have confirmed.</param>
 /// <param name="Drained">The clusters that own no grains.</param>
 /// <param name="Objection">Why the last switch was given up.</param>
@@ -85,7 +88,27 @@ internal sealed record GlobalSettings(string[] Off, string[]? Next, string[] Dra
 {
     public const string AllTypes = "*";
 
+    /// <summary>It is an entry of the list, because a silo of 0.6.0 would drop another member when it ends a switch.</summary>
+    public const string UntilAgreed = "(until all silos agree)";
+
     public static GlobalSettings Default { get; } = new([], null, [], null);
+
+    /// <summary>The types that the silos have turned off, and will turn on again.</summary>
+    [JsonIgnore]
+    public string[] OffUntilAgreed => Off[..Math.Max(0, Array.IndexOf(Off, UntilAgreed))];
+
+    /// <summary>The types that only an operator turns on again.</summary>
+    [JsonIgnore]
+    public string[] OffByOperator => Off[(Array.IndexOf(Off, UntilAgreed) + 1)..];
+
+    /// <summary>True during a switch that turns any type on.</summary>
+    [JsonIgnore]
+    public bool IsTurningOn => Next is not (null or [AllTypes]) && Off.Except([.. Next, UntilAgreed]).Any();
+
+    public static string[] ListOff(string[] untilAgreed, string[] byOperator) =>
+        untilAgreed is [] ? byOperator : [.. untilAgreed, UntilAgreed, .. byOperator];
+
+    public bool IsOffByOperator(string type) => Off is [AllTypes] || OffByOperator.Contains(type);
 
     public bool IsOff(GrainType type) => Covers(Off, type);
 
@@ -97,7 +120,7 @@ internal sealed record GlobalSettings(string[] Off, string[]? Next, string[] Dra
     {
         [] => "on",
         [AllTypes] => "off",
-        _ => $"on, except {string.Join(", ", Off)}",
+        _ => $"on, except {string.Join(", ", Off.Except([UntilAgreed]))}",
     };
 
     private static bool Covers(string[] types, GrainType type) =>

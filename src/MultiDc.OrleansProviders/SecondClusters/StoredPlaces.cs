@@ -1,0 +1,64 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+using MultiDc.OrleansProviders.GlobalGrains;
+using MultiDc.OrleansProviders.GrainStorage;
+using MultiDc.OrleansProviders.Hosting;
+using MultiDc.OrleansProviders.Reminders;
+using MultiDc.OrleansProviders.Shared;
+using Orleans.Providers;
+using Orleans.Storage;
+
+namespace MultiDc.OrleansProviders.SecondClusters;
+
+/// <summary>An application in a keyspace, and this silo's types that have state or reminders there.</summary>
+internal sealed record StoredPlace(MultiDcProviderOptions Options, OwnTypes Types);
+
+/// <summary>Finds where in MultiDc the application's classes keep their state and reminders.</summary>
+internal sealed class StoredPlaces(IServiceProvider services)
+{
+    private readonly DeclaredStates states = new(services);
+    private readonly MultiDcGlobalGrainOptions marks = services.GetRequiredService<IOptions<MultiDcGlobalGrainOptions>>().Value;
+
+    public IEnumerable<StoredPlace> Find()
+    {
+        var uses =
+            from grain in states.AllClasses
+            where GlobalTypes.IsOfApplication(grain.Value)
+            from options in PlacesOf(grain.Value)
+            select new Use($"{grain.Key}", GlobalTypes.NeedsOneActivation(grain.Value, marks), options);
+        return uses.GroupBy(use => IdentityOf(use.Options)).Select(static place => new StoredPlace(
+            place.First().Options,
+            new([], NamesOf(place.Where(static use => use.IsUnmarked)), NamesOf(place.Where(static use => !use.IsUnmarked)))));
+    }
+
+    private static string[] NamesOf(IEnumerable<Use> uses) =>
+        [.. uses.Select(static use => use.Type).Distinct().Order(StringComparer.Ordinal)];
+
+    private IEnumerable<MultiDcProviderOptions> PlacesOf(Type grain)
+    {
+        foreach (var storage in states.Of(grain).Select(state => FindStorage(state.Storage)).OfType<MultiDcProviderOptions>())
+        {
+            yield return storage;
+        }
+
+        if (grain.IsAssignableTo(typeof(IRemindable)) && services.GetService<IReminderTable>() is MultiDcReminderTable)
+        {
+            // Reminders may have a keyspace of their own, but leases and switches are beside the default storage.
+            var reminders = services.OptionsOf<MultiDcReminderTableOptions>(Options.DefaultName);
+            var storage = FindStorage(ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME);
+            yield return storage is not null && ApplicationOf(storage) == ApplicationOf(reminders) ? storage : reminders;
+        }
+    }
+
+    private MultiDcStorageOptions? FindStorage(string name) =>
+        (services.GetKeyedService<IGrainStorage>(name) as MultiDcGrainStorage)?.Options;
+
+    private string? ApplicationOf(MultiDcProviderOptions options) => new ProviderConnection(services, options).Application;
+
+    private object IdentityOf(MultiDcProviderOptions options) => new
+    {
+        Application = ApplicationOf(options), options.Keyspace, options.ServiceKey, options.ConnectionName, options.ConnectionString,
+    };
+
+    private sealed record Use(string Type, bool IsUnmarked, MultiDcProviderOptions Options);
+}

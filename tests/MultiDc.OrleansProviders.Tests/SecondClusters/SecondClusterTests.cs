@@ -1,0 +1,181 @@
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Hosting;
+using MultiDc.Backup;
+using MultiDc.OrleansProviders.GlobalGrains.Guard;
+using MultiDc.OrleansProviders.GlobalGrains.Records;
+using MultiDc.OrleansProviders.Tests.GlobalGrains;
+using MultiDc.OrleansProviders.Tests.Silos;
+using Orleans.Configuration;
+using static MultiDc.OrleansProviders.Tests.Support.Given;
+
+namespace MultiDc.OrleansProviders.Tests.SecondClusters;
+
+/// <summary>Clusters of one application that has a stored class, over MultiDc in memory.</summary>
+[Trait("Tier", "cluster")]
+public sealed class SecondClusterTests : ProviderTests
+{
+    private const string Records = "shop/running/";
+
+    [Fact]
+    public async Task A_second_cluster_starts_only_after_the_first_has_stopped()
+    {
+        await using var east = await StartAsync("east");
+        await east.Grain("ada").SetAsync("tea");
+        Assert.Matches(@"of cluster 'east'.*probe.*UseMultiDcGlobalGrains.*\[ClusterGrain\]", await RefusalOf(StartAsync("west")));
+
+        await using var east2 = await StartAsync("east");
+        Assert.False(east2.Log.Has(6391));
+        await east2.StopAsync();
+        await east.StopAsync();
+        Assert.Equal(0, await Keyspace.CountAsync(Records));
+
+        await using var west = await StartAsync("west");
+        Assert.Equal("tea", await west.Grain("ada").GetAsync());
+    }
+
+    [Fact]
+    public async Task Of_two_clusters_that_start_together_with_one_id_exactly_one_runs()
+    {
+        // Neither looks for the other until both have stored their records.
+        var both = new TaskCompletionSource();
+        var stored = 0;
+        var faults = new ClientFaults
+        {
+            OnWrite = (_, _) => WriteFault.Custom(async send =>
+            {
+                var result = await send();
+                if (Interlocked.Increment(ref stored) == 2)
+                {
+                    both.SetResult();
+                }
+
+                await both.Task;
+                return result;
+            }),
+        };
+        Task<AppHost>[] starts = [StartAloneAsync(), StartAloneAsync()];
+        await Record.ExceptionAsync(() => Task.WhenAll(starts));
+
+        await using var running = await Assert.Single(starts, static one => one.IsCompletedSuccessfully);
+        Assert.Contains("another cluster with the same ClusterId", await RefusalOf(starts.Single(static one => one.IsFaulted)));
+
+        Task<AppHost> StartAloneAsync() => Task.Run(() => StartAsync(static silo => silo.UseLocalhostClustering(), faults));
+    }
+
+    [Fact]
+    public async Task A_cluster_that_has_lost_MultiDc_is_replaced_and_stops_when_it_is_back()
+    {
+        var faults = new ClientFaults();
+        await using var east = await StartAsync("east", faults: faults);
+        faults.IsUnavailable = true;
+        await using var west = await StartAsync("west");
+        await west.Grain("ada").SetAsync("tea");
+
+        faults.IsUnavailable = false;
+        await UntilAsync(() => IsStopping(east), east.Log.Warnings);
+        Assert.Contains("of cluster 'west'", Assert.Single(east.Log.Of(6394)));
+        Assert.False(IsStopping(west));
+    }
+
+    [Fact]
+    public async Task A_second_cluster_that_has_started_without_MultiDc_activates_no_stored_grain()
+    {
+        await using var east = await StartAsync("east");
+        var faults = new ClientFaults { IsUnavailable = true };
+        await using var west = await StartAsync(static silo => silo.UseLocalhostClustering(), faults);
+
+        faults.IsUnavailable = false;
+        await Assert.ThrowsAnyAsync<OrleansException>(() => west.Grain("ada").GetAsync());
+        await UntilAsync(() => IsStopping(west), west.Log.Warnings);
+        Assert.Empty(west.Received.Activations);
+    }
+
+    [Fact]
+    public async Task Marked_classes_run_in_several_clusters()
+    {
+        await using var east = await StartAsync("east", Mark);
+        await using var west = await StartAsync("west", Mark);
+        await east.Grain("ada").SetAsync("tea");
+        Assert.Equal("tea", await west.Grain("ada").GetAsync());
+
+        static void Mark(ISiloBuilder silo) =>
+            silo.Configure<MultiDcGlobalGrainOptions>(static options => options.ClusterGrains.Add(typeof(ProbeGrain)));
+    }
+
+    [Fact]
+    public async Task Global_grains_run_beside_a_cluster_without_them_only_during_a_rollout()
+    {
+        var orders = new ApplicationOrders(Keyspace, "shop");
+        await using var east = await StartAsync("east");
+        Assert.Contains("of cluster 'east'", await RefusalOf(StartAsync("west", MakeGlobal)));
+
+        await orders.TurnOffAsync([], default);
+        await using var west = await StartAsync("west", MakeGlobal);
+        await using var north = await StartAsync("north");
+        await north.StopAsync();
+        await UntilAsync(async () => (await orders.ReadAsync(default)).Statuses.Count == 1, west.Log.Warnings);
+        var refusal = await Assert.ThrowsAsync<MultiDcRejectedException>(() => orders.TurnOnAsync(["west"], default));
+        Assert.Contains("of cluster 'east' has no lease", refusal.Message);
+
+        await east.StopAsync();
+        await orders.TurnOnAsync(["west"], default);
+        Assert.Contains("of cluster 'west'", await RefusalOf(StartAsync("east")));
+    }
+
+    [Fact]
+    public async Task Global_grains_that_have_started_without_MultiDc_use_no_lease_beside_a_cluster_without_them()
+    {
+        await using var east = await StartAsync("east");
+        var faults = new ClientFaults { IsUnavailable = true };
+        await using var west = await StartAsync(static silo => MakeGlobal(silo.UseLocalhostClustering()), faults);
+
+        faults.IsUnavailable = false;
+        await UntilAsync(() => IsStopping(west), west.Log.Warnings);
+        Assert.False(west.Services.GetRequiredService<LocalSilo>().State.HasHadLease);
+    }
+
+    [Fact]
+    public async Task A_restore_neither_counts_nor_brings_back_the_records()
+    {
+        using var folder = new TemporaryFolder();
+        var backups = new BackupRepository(folder.Path);
+        await Keyspace.PutAsync("shop/state/{probe/ada}/basket", "1:{}");
+        await Keyspace.PutAsync($"{Records}{{shop}}/{Guid.NewGuid():N}", "1:{}");
+        await backups.CreateAsync(Store.Client);
+        await Task.WhenAll((await KeysAsync()).Select(key => Keyspace.DeleteAsync(key)));
+        string[] running = [.. Enumerable.Range(0, 3).Select(static number => $"{Records}{{shop}}/{number:D32}")];
+        await Task.WhenAll(running.Select(key => Keyspace.PutAsync(key, "1:{}")));
+
+        await backups.RestoreAsync(Store.Client, new() { Keyspaces = ["default"] });
+
+        Assert.Equal(running.Append("shop/state/{probe/ada}/basket"), await KeysAsync());
+    }
+
+    private static void MakeGlobal(ISiloBuilder silo) =>
+        silo.UseMultiDcGlobalGrains(static options => options.LeaseTime = TimeSpan.FromMinutes(5));
+
+    private static bool IsStopping(AppHost silo) =>
+        silo.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping.IsCancellationRequested;
+
+    private static async Task<string> RefusalOf(Task<AppHost> start) =>
+        (await Assert.ThrowsAsync<OrleansConfigurationException>(() => start)).Message;
+
+    private Task<AppHost> StartAsync(string cluster, Action<ISiloBuilder>? configure = null, ClientFaults? faults = null) => StartAsync(
+        silo =>
+        {
+            silo.UseMultiDcClustering().Configure<ClusterOptions>(options => options.ClusterId = cluster);
+            configure?.Invoke(silo);
+        },
+        faults ?? new());
+
+    private Task<AppHost> StartAsync(Action<ISiloBuilder> configure, ClientFaults faults) => AppHost.StartAsync(builder =>
+    {
+        builder.Configuration.AddCommandLine(["MultiDc:Application=shop"]);
+        builder.Services.AddSingleton(Store.CreateClient(faults));
+        builder.UseOrleans(silo =>
+        {
+            World.KeepClasses(silo, typeof(ProbeGrain));
+            configure(silo.AddMultiDcGrainStorageAsDefault());
+        });
+    });
+}
