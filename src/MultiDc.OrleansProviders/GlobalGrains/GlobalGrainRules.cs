@@ -110,9 +110,11 @@ internal sealed class GlobalGrainRules(IServiceProvider services) : IGlobalGrain
             return null;
         }
 
-        var members = services.GetRequiredService<IClusterMembershipService>().CurrentSnapshot.Members.Values;
+        // A joining silo has no grains, and one whose start was refused stays in the table.
+        var members = services.GetRequiredService<IClusterMembershipService>().CurrentSnapshot.Members.Values
+            .Where(static one => one.Status is not (SiloStatus.Dead or SiloStatus.Joining));
         var leased = view.Clusters[cluster].Select(static silo => silo.Address).ToHashSet();
-        if (members.FirstOrDefault(one => one.Status != SiloStatus.Dead && !leased.Contains(one.SiloAddress.ToParsableString())) is { } old)
+        if (members.FirstOrDefault(one => !leased.Contains(one.SiloAddress.ToParsableString())) is { } old)
         {
             return $"silo {old.SiloAddress} of cluster '{cluster}' has no lease. Give all silos UseMultiDcGlobalGrains() first";
         }

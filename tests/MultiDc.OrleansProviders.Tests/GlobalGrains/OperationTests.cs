@@ -106,7 +106,7 @@ public sealed class OperationTests(World world) : WorldTests(world)
             Assert.Equal((0, 1, 0), (await Tally("eu").GetAsync(), await Tally("asia").AddAsync(), await Tally("eu").GetAsync()));
             await World.StartAsync("us2", hasLine: false);
             await World.UntilAsync(
-                () => Service<IClusterMembershipService>("us").CurrentSnapshot.Members.ContainsKey(World["us2"].Address));
+                () => Service<IClusterMembershipService>("us").CurrentSnapshot.GetSiloStatus(World["us2"].Address) == SiloStatus.Active);
             var objection = await Assert.ThrowsAsync<MultiDcRejectedException>(() => World.Orders.TurnOnAsync(["us"], default));
             Assert.Contains($"silo {World["us2"].Address} of cluster 'us' has no lease", objection.Message);
             await World.StopAsync("us2");

@@ -85,7 +85,7 @@ public sealed class SecondClusterTests : ProviderTests
         await using var west = await StartAsync(static silo => silo.UseLocalhostClustering(), faults);
 
         faults.IsUnavailable = false;
-        await Assert.ThrowsAnyAsync<OrleansException>(() => west.Grain("ada").GetAsync());
+        await Assert.ThrowsAsync<OrleansConfigurationException>(() => west.Grain("ada").GetAsync());
         await UntilAsync(() => IsStopping(west), west.Log.Warnings);
         Assert.Empty(west.Received.Activations);
     }
