@@ -103,7 +103,12 @@ internal sealed class SampleCluster(string folder, Surroundings surroundings)
         silo.ConfigureEndpoints(IPAddress.Loopback, LoopbackPorts.Find(1)[0], gatewayPort: 0);
         silo.UseMultiDcClustering(static options => options.Keyspace = Layout.MembershipKeyspace);
         silo.AddMultiDcGrainStorageAsDefault(static options => options.Keyspace = Layout.Keyspace);
-        silo.UseMultiDcGlobalGrains(static options => options.Home = static _ => ClusterOf(PlaygroundPorts.Datacenters[0]));
+        silo.UseMultiDcGlobalGrains(static options =>
+        {
+            // The other classes in this program do not belong to the sample.
+            options.AllApplicationGrains = false;
+            options.Home = static _ => ClusterOf(PlaygroundPorts.Datacenters[0]);
+        });
 
         // Orleans finds the grains of MultiDc's own silo in this program too, but they need that silo's services.
         silo.Services.PostConfigure<GrainTypeOptions>(
