@@ -119,7 +119,8 @@ public sealed class PortTests(SharedSystem system)
         using var silo = await StartSiloAsync(
             await cluster.AddUserAsync("bare", "default", "bare/"),
             static silo => silo.UseLocalhostClustering(TestPorts.Next(), TestPorts.Next()).AddMultiDcGrainStorageAsDefault()
-                .UseMultiDcGlobalGrains(static global => (global.AllApplicationGrains, global.LeaseTime) = (false, TimeSpan.FromMinutes(1))),
+                .UseMultiDcGlobalGrains(
+                    static global => (global.AllApplicationGrains, global.LeaseTime) = (false, TimeSpan.FromMinutes(1))),
             Own);
         var gateway = PortsOf(silo).Gateway;
         var user = await cluster.AddUserAsync("visitor", "default", "bare/clients/");

@@ -104,7 +104,7 @@ public sealed class OperationTests(World world) : WorldTests(world)
         {
             await World.Orders.TurnOffAsync(["tally"], default);
             Assert.Equal((0, 1, 0), (await Tally("eu").GetAsync(), await Tally("asia").AddAsync(), await Tally("eu").GetAsync()));
-            await World.StartAsync("us2", hasLine: false);
+            await World.StartAsync("us2", hasLine: false, static silo => World.KeepClasses(silo, typeof(TallyGrain)));
             await World.UntilAsync(
                 () => Service<IClusterMembershipService>("us").CurrentSnapshot.GetSiloStatus(World["us2"].Address) == SiloStatus.Active);
             var objection = await Assert.ThrowsAsync<MultiDcRejectedException>(() => World.Orders.TurnOnAsync(["us"], default));
