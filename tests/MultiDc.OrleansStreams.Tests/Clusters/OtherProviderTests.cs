@@ -19,7 +19,7 @@ public sealed class OtherProviderTests(VariedWorld world) : IAsyncLifetime
     [Fact]
     public async Task A_reference_that_a_former_provider_has_stored_names_the_stream_of_its_successor()
     {
-        await world.StartSiloAsync(cluster, static silo => AddMemoryStreams(silo, "events"));
+        await world.StartSiloAsync(cluster, static silo => AddMemoryStreams(silo.WithOnlyGrains(), "events"));
         var stream = new TestStream(world);
 
         Assert.All([ReferenceTests.Newtonsoft, ReferenceTests.SystemText], format =>
