@@ -87,6 +87,9 @@ internal sealed class GlobalGrainRules(IServiceProvider services) : IGlobalGrain
         ];
     }
 
+    public string[] FindTransactionalTypes() =>
+        [.. manifests.LocalGrainManifest.Grains.Keys.Where(type => HasTransactions(ClassOf(type))).Select(static type => $"{type}")];
+
     /// <summary>Why the switch in a view must not happen, as far as this silo can see. Null if it may.</summary>
     public string? FindObjection(ApplicationView view)
     {
@@ -97,21 +100,23 @@ internal sealed class GlobalGrainRules(IServiceProvider services) : IGlobalGrain
             return $"'{transactional[true].First()}' and '{transactional[false].First()}' may share transactions. Switch them together";
         }
 
-        if (settings.Next is not [])
+        if (!settings.IsTurningOn)
         {
             return null;
         }
 
-        var members = services.GetRequiredService<IClusterMembershipService>().CurrentSnapshot.Members.Values;
+        // A joining silo has no grains, and one whose start was refused stays in the table.
+        var members = services.GetRequiredService<IClusterMembershipService>().CurrentSnapshot.Members.Values
+            .Where(static one => one.Status is not (SiloStatus.Dead or SiloStatus.Joining));
         var leased = view.Clusters[cluster].Select(static silo => silo.Address).ToHashSet();
-        if (members.FirstOrDefault(one => one.Status != SiloStatus.Dead && !leased.Contains(one.SiloAddress.ToParsableString())) is { } old)
+        if (members.FirstOrDefault(one => !leased.Contains(one.SiloAddress.ToParsableString())) is { } old)
         {
             return $"silo {old.SiloAddress} of cluster '{cluster}' has no lease. Give all silos UseMultiDcGlobalGrains() first";
         }
 
         var types = services.GetRequiredService<GlobalTypes>();
         return local.Where(one => !GlobalTypes.IsGlobal(one.Value) && GlobalTypes.IsOfApplication(ClassOf(one.Key)))
-            .Where(one => types.Contains(one.Key))
+            .Where(one => types.Contains(one.Key) && !settings.WillBeOff(one.Key))
             .Select(one => $"'{one.Key}' is not global in a silo of cluster '{cluster}'. Finish the rollout first")
             .FirstOrDefault();
     }
@@ -142,6 +147,13 @@ internal sealed class GlobalGrainRules(IServiceProvider services) : IGlobalGrain
             return HasTransactions(grain)
                 ? "has transactional state, but is not global. A transaction could commit at another cluster's activation. Make it global."
                 : null;
+        }
+
+        // Orleans judges the owner of a job by the membership of its own cluster, so no shared storage would help.
+        if (grain.GetInterfaces().Concat(ParametersOf(grain)).Any(OrleansTypes.IsOfDurableJobs))
+        {
+            return "is global, and uses Orleans' durable jobs, which are lost with their cluster. "
+                + "Use reminders, or mark the class [ClusterGrain].";
         }
 
         const string OrAccept = "or set AllowUnfencedState if all clusters share that place.";
