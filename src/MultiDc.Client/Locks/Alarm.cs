@@ -1,4 +1,4 @@
-using System.Diagnostics;
+using MultiDc.Client.Clocks;
 
 namespace MultiDc.Client.Locks;
 
@@ -10,6 +10,9 @@ namespace MultiDc.Client.Locks;
 internal sealed class Alarm(Action ring) : ITimer
 {
     private static readonly TimeSpan IdleLife = TimeSpan.FromSeconds(20);
+
+    // A wait does not count a suspension of the machine.
+    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(1);
     private static readonly SortedSet<Alarm> Pending =
         new(Comparer<Alarm>.Create(static (one, other) => (one.dueAt, one.number).CompareTo((other.dueAt, other.number))));
 
@@ -21,7 +24,7 @@ internal sealed class Alarm(Action ring) : ITimer
     private TimeSpan dueAt;
     private bool isDisposed;
 
-    private static TimeSpan Now => Stopwatch.GetElapsedTime(0);
+    private static TimeSpan Now => BootClock.Instance.GetElapsedTime(0);
 
     /// <summary>False for a clock with timers of its own, such as that of a test.</summary>
     public static bool Suits(TimeProvider time) => time == TimeProvider.System
@@ -129,8 +132,10 @@ internal sealed class Alarm(Action ring) : ITimer
                     return due;
                 }
 
-                var left = first is null ? IdleLife : first.dueAt - now;
-                Monitor.Wait(Pending, (int)Math.Min(left.TotalMilliseconds, IdleLife.TotalMilliseconds) + 1);
+                var waitMs = first is null
+                    ? IdleLife.TotalMilliseconds
+                    : Math.Min((first.dueAt - now).TotalMilliseconds, LongestWait.TotalMilliseconds);
+                Monitor.Wait(Pending, (int)waitMs + 1);
             }
         }
     }

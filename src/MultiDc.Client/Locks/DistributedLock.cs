@@ -71,13 +71,14 @@ public sealed partial class DistributedLock : IHeldLock
     public CancellationToken Lost { get; }
 
     /// <summary>
-    /// False when <see cref="Lost"/> is due. It reads the clock, so after a pause of this process it is right before any timer runs.
+    /// False when <see cref="Lost"/> is due. It reads the clock, so after a pause of this process or a suspension of the machine it is
+    /// right before any timer runs. If the wall clock has jumped past the end of the lease, it waits up to five seconds for a renewal, and
+    /// is false until one has succeeded.
     /// </summary>
-    public bool IsHeld => !Volatile.Read(ref hasEnded) && SafeTimeOf(Lease.ValidUntil, Lease.Ttl, time) > TimeSpan.Zero;
+    public bool IsHeld => TimeLeft > TimeSpan.Zero;
 
     /// <summary>How long <see cref="IsHeld"/> stays true if no further renewal succeeds. Zero if the lock is not held.</summary>
-    public TimeSpan TimeLeft =>
-        !Volatile.Read(ref hasEnded) && SafeTimeOf(Lease.ValidUntil, Lease.Ttl, time) is { Ticks: > 0 } left ? left : TimeSpan.Zero;
+    public TimeSpan TimeLeft => CertainTimeLeft is { Ticks: > 0 } left ? left : WaitForCertainTimeLeft();
 
     internal KeptLease Lease { get; }
 

@@ -15,8 +15,10 @@ internal sealed partial class LeaseKeeper
     {
         lock (changing)
         {
+            var askedAt = Clock.GetTimestamp();
             foreach (var lease in leases)
             {
+                lease.AskedAt = askedAt;
                 lease.DueAt = time.GetTimestamp() + Stamps(lease.Ttl / 5);
                 lease.LateAt = Math.Max(lease.LateAt, lease.ValidUntil - Stamps(lease.Ttl / 2));
             }
@@ -42,6 +44,7 @@ internal sealed partial class LeaseKeeper
 
     private void RenewLateOnes()
     {
+        var steps = Clock.Steps;
         var sentAt = time.GetTimestamp();
         if (stopping.IsCancellationRequested || TakeLateOnes(sentAt) is not [_, ..] leases)
         {
@@ -57,7 +60,7 @@ internal sealed partial class LeaseKeeper
             {
                 if (answer.Outcome == RenewalOutcome.Renewed)
                 {
-                    Extend(leases[position], sentAt);
+                    Extend(leases[position], sentAt, steps);
                 }
                 else if (answer.Outcome == RenewalOutcome.Gone)
                 {

@@ -1,3 +1,4 @@
+using MultiDc.Client.Clocks;
 using MultiDc.Grains;
 using MultiDc.Routing;
 
@@ -34,6 +35,14 @@ internal sealed class KeptLease(IMultiDcClient client, string keyspace, string g
     /// </summary>
     public long ValidUntil { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
+    /// <summary>The <see cref="WaryClock.Steps"/> before that renewal was sent.</summary>
+    public long Steps { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    public required LeaseKeeper Keeper { get; init; }
+
+    /// <summary>When the last renewal began, by the keeper's <see cref="WaryClock"/>. Null before the first.</summary>
+    public long? AskedAt { get; set; }
+
     /// <summary>The time of the next renewal.</summary>
     public long DueAt { get; set; }
 
@@ -57,6 +66,8 @@ internal sealed partial class LeaseKeeper(TimeProvider time, DirectRenewal? dire
     private readonly Dictionary<string, HashSet<KeptLease>> kept = [];
     private readonly Dictionary<string, TaskCompletionSource> news = [];
     private readonly CancellationTokenSource stopping = new();
+
+    public WaryClock Clock { get; } = new(time);
 
     public void Keep(KeptLease lease)
     {
@@ -91,6 +102,24 @@ internal sealed partial class LeaseKeeper(TimeProvider time, DirectRenewal? dire
             // The task that renews the group then checks it again, within this call but outside the lock.
             heard.TrySetResult();
         }
+    }
+
+    /// <summary>Renews the lease now, unless a renewal has just begun.</summary>
+    public void Hurry(KeptLease lease)
+    {
+        TaskCompletionSource? heard;
+        lock (changing)
+        {
+            if (lease.AskedAt is { } askedAt && Clock.GetElapsedTime(askedAt) < lease.Ttl / 10)
+            {
+                return;
+            }
+
+            lease.DueAt = time.GetTimestamp();
+            heard = news.GetValueOrDefault(lease.Group);
+        }
+
+        heard?.TrySetResult();
     }
 
     public void Forget(KeptLease lease)
@@ -204,6 +233,7 @@ internal sealed partial class LeaseKeeper(TimeProvider time, DirectRenewal? dire
 
     private async Task RenewAsync(string group, KeptLease[] leases)
     {
+        var steps = Clock.Steps;
         var sentAt = time.GetTimestamp();
         var shortest = leases.Min(static lease => lease.Ttl);
         WriteResult? result = null;
@@ -249,7 +279,7 @@ internal sealed partial class LeaseKeeper(TimeProvider time, DirectRenewal? dire
             }
             else
             {
-                Extend(lease, sentAt);
+                Extend(lease, sentAt, steps);
             }
         }
     }
@@ -288,7 +318,7 @@ internal sealed partial class LeaseKeeper(TimeProvider time, DirectRenewal? dire
         return true;
     }
 
-    private void Extend(KeptLease lease, long sentAt)
+    private void Extend(KeptLease lease, long sentAt, long steps)
     {
         lock (changing)
         {
@@ -296,6 +326,7 @@ internal sealed partial class LeaseKeeper(TimeProvider time, DirectRenewal? dire
             if (sentAt + Stamps(lease.Ttl) >= lease.ValidUntil)
             {
                 lease.ValidUntil = sentAt + Stamps(lease.Ttl);
+                lease.Steps = steps;
                 lease.DueAt = Math.Max(lease.DueAt, sentAt + Stamps(lease.Ttl / 4));
                 ExpectRenewal(lease);
             }

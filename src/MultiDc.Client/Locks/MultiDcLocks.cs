@@ -1,4 +1,5 @@
 using System.Text;
+using MultiDc.Client.Clocks;
 using MultiDc.Grains;
 using MultiDc.Ring;
 
@@ -53,9 +54,9 @@ public sealed class MultiDcLocks : IDisposable
     public MultiDcLocks(IMultiDcClient client, TimeProvider time, Func<double> jitter)
     {
         this.client = client;
-        this.time = time;
+        this.time = BootClock.For(time);
         this.jitter = jitter;
-        keeper = new(time, Alarm.Suits(time) ? DirectRenewal.Of(client) : null);
+        keeper = new(this.time, Alarm.Suits(time) ? DirectRenewal.Of(client) : null);
     }
 
     /// <summary>Returns the key of a lock. It exists while the lock is held.</summary>
@@ -215,6 +216,7 @@ public sealed class MultiDcLocks : IDisposable
         }
 
         var startedAt = time.GetTimestamp();
+        var steps = keeper.Clock.Steps;
         var attempt = NewAttempt(contest, ttl, holder);
         var backoff = new Backoff(FirstPause, LongestPause);
         DistributedLock? held = null;
@@ -229,7 +231,7 @@ public sealed class MultiDcLocks : IDisposable
                 {
                     if (DistributedLock.SafeTimeOf(won.ValidUntil, ttl, time) > TimeSpan.Zero)
                     {
-                        return held = await HoldAsync(contest, attempt, won, ttl, cancellationToken).ConfigureAwait(false);
+                        return held = await HoldAsync(contest, attempt, won, ttl, steps, cancellationToken).ConfigureAwait(false);
                     }
 
                     // Another may have the lock by now. One more attempt is due even to a caller without patience.
@@ -315,11 +317,14 @@ public sealed class MultiDcLocks : IDisposable
         new((client as IBindableClient)?.BindToFirstKeyspace() ?? client, time, jitter, contest, ttl, $"{Guid.NewGuid():N} {holder}");
 
     private async Task<DistributedLock> HoldAsync(
-        Contest contest, AcquireAttempt attempt, WonPlace won, TimeSpan ttl, CancellationToken cancellationToken)
+        Contest contest, AcquireAttempt attempt, WonPlace won, TimeSpan ttl, long steps, CancellationToken cancellationToken)
     {
         var group = await GroupOfAsync(attempt.Client, contest.Keyspace, won.Place.Key, cancellationToken).ConfigureAwait(false);
         var holding = new Holding(won.Place.Key, attempt.Owner, won.Token);
-        var kept = new KeptLease(attempt.Client, contest.Keyspace, group, holding, won.Lease, ttl) { ValidUntil = won.ValidUntil };
+        var kept = new KeptLease(attempt.Client, contest.Keyspace, group, holding, won.Lease, ttl)
+        {
+            ValidUntil = won.ValidUntil, Steps = steps, Keeper = keeper,
+        };
         var held = new DistributedLock(kept, contest.Name, won.Place.GuardName, won.Token, time, ReleaseAsync, keeper.Forget);
         keeper.Keep(kept);
         held.CheckDeadline();

@@ -16,8 +16,7 @@ internal sealed record LeaseOptions
     /// <summary>
     /// The most by which the rates of the monotonic clocks of two replicas may differ, in parts per million. Quartz and the slewing of a
     /// time daemon together stay below 1,200. Clocks that provably differ by more are not counted on; see
-    /// <see cref="ClockWindowNanoseconds"/> for what can be proven. A clock that stops while its machine is suspended breaks the lease:
-    /// leave leases off on such machines.
+    /// <see cref="ClockWindowNanoseconds"/> for what can be proven. The host's clock must also count a suspension of its machine.
     /// </summary>
     public int MaxDriftPpm { get; init; } = 10_000;
 

@@ -97,9 +97,8 @@ public sealed class MultiDcOptions : MultiDcTopologyOptions
     /// <summary>
     /// True if leaders may serve linearizable reads under a lease, without asking a quorum each time. That saves a round trip between
     /// datacenters for each read, but depends on clocks. The rates of the silos' monotonic clocks must not differ by more than
-    /// <see cref="LeaseMaxDriftPpm"/>, and the clocks must not stop while a machine is suspended. Leaders check what they can, and ask a
-    /// quorum again if they find a violation. Set it on all silos or on none. Turn it off before you shorten
-    /// <see cref="ElectionTimeoutTicks"/> or <see cref="TickInterval"/>. Default: false.
+    /// <see cref="LeaseMaxDriftPpm"/>. Leaders check what they can, and ask a quorum again if they find a violation. Set it on all silos
+    /// or on none. Turn it off before you shorten <see cref="ElectionTimeoutTicks"/> or <see cref="TickInterval"/>. Default: false.
     /// </summary>
     public bool LeaderLeases { get; set; }
 

@@ -1,3 +1,4 @@
+using MultiDc.Client.Clocks;
 using MultiDc.Server.Basics;
 using MultiDc.Server.StateMachine;
 using MultiDc.Storage;
@@ -31,6 +32,7 @@ internal sealed partial class PumpLoop
     private readonly PublishedStamp stamp;
     private readonly Func<ReplicaPlace?> findLeader;
     private readonly Func<MonotonicTime> readClock;
+    private readonly WaryClock leaseClock;
     private readonly int epochCheckTicks;
     private readonly bool usesLeases;
     private readonly LogIndex recoveredEnd;
@@ -41,6 +43,7 @@ internal sealed partial class PumpLoop
         (options, storage) = (setup.Options, setup.Storage);
         epochCheckTicks = setup.Node.ElectionTimeoutTicks;
         usesLeases = setup.Node.Lease is not null;
+        leaseClock = new(setup.Time);
         (findLeader, readClock) = (FindLeader, Now);
         Node = new(setup.Node, storage.Recovered, setup.Random);
         recoveredEnd = storage.Recovered.LastEntry.Index;
@@ -223,7 +226,7 @@ internal sealed partial class PumpLoop
 
     private ReplicaPlace? FindLeader() => setup.Members.PlaceOf(Node.Leader)?.Seat();
 
-    private MonotonicTime Now() => new((long)((Int128)setup.Time.GetTimestamp() * 1_000_000_000 / setup.Time.TimestampFrequency));
+    private MonotonicTime Now() => new((long)((Int128)leaseClock.GetTimestamp() * 1_000_000_000 / leaseClock.TimestampFrequency));
 
     // Give the node the time before each input that affects a lease. The clock is read after the input has arrived (§6.4.1).
     private void ObserveTime()

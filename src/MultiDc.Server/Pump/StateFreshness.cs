@@ -1,9 +1,11 @@
+using MultiDc.Client.Clocks;
+
 namespace MultiDc.Server.Pump;
 
 /// <summary>
 /// Measures how old a replica's state is. The replica asks its leader for the commit index (dissertation §6.4). This covers every write
 /// that was acknowledged before the request. When the replica has applied it, its state is not older than the request. Both times are from
-/// this silo's own monotonic clock.
+/// this silo's own <see cref="Clock"/>, which counts a suspension.
 /// </summary>
 /// <param name="ask">Asks the leader. Null if it does not return an index.</param>
 /// <param name="wait">Waits until the index is applied here. False if it will not be.</param>
@@ -31,6 +33,9 @@ internal sealed class StateFreshness(Func<CancellationToken, Task<LogIndex?>> as
             }
         }
     }
+
+    /// <summary>The clock of <see cref="FreshAt"/>.</summary>
+    public WaryClock Clock { get; } = new(time);
 
     /// <summary>Treats every state as the newest. Only for tests that must notice this.</summary>
     public bool UnsafeAnyAge { get; init; }
@@ -102,7 +107,7 @@ internal sealed class StateFreshness(Func<CancellationToken, Task<LogIndex?>> as
         }
     }
 
-    private TimeSpan? AgeOf(long? at) => UnsafeAnyAge ? TimeSpan.Zero : at is { } fresh ? time.GetElapsedTime(fresh) : null;
+    private TimeSpan? AgeOf(long? at) => UnsafeAnyAge ? TimeSpan.Zero : at is { } fresh ? Clock.GetElapsedTime(fresh) : null;
 
     private async Task<bool> AskAfterAsync(Task before)
     {
@@ -124,7 +129,7 @@ internal sealed class StateFreshness(Func<CancellationToken, Task<LogIndex?>> as
     {
         // Leave the lock, and take the time before the request: writes that are acknowledged after this moment do not count.
         await Task.Yield();
-        var askedAt = time.GetTimestamp();
+        var askedAt = Clock.GetTimestamp();
         using var patience = new CancellationTokenSource(Patience, time);
         try
         {

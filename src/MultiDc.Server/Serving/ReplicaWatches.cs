@@ -60,7 +60,7 @@ internal sealed class ReplicaWatches(ReplicaAddress address, ReplicaPump pump, S
 
     private async Task<WatchReply> ServeAsync(WatchRequest request)
     {
-        var begunAt = time.GetTimestamp();
+        var begunAt = freshness.Clock.GetTimestamp();
         if (request.Filter.DescribeProblem() is { } problem)
         {
             return Refusal(request, RejectionReason.InvalidArgument, problem);
@@ -196,7 +196,8 @@ internal sealed class ReplicaWatches(ReplicaAddress address, ReplicaPump pump, S
     private bool IsBehind(WatchRequest request) => request.After is { } after && after.Value > history.UpTo.Value;
 
     // Null if the state is older, or its age is not known.
-    private TimeSpan? AgeWithin(TimeSpan most) => freshness.FreshAt is { } freshAt && time.GetElapsedTime(freshAt) is var age && age <= most ? age : null;
+    private TimeSpan? AgeWithin(TimeSpan most) =>
+        freshness.FreshAt is { } freshAt && freshness.Clock.GetElapsedTime(freshAt) is var age && age <= most ? age : null;
 
     private WatchReply Refusal(WatchRequest request, RejectionReason reason, string detail) => new([], request.After ?? default, null, new(reason, $"replica {address}: {detail}") { RetryAfter = reason == RejectionReason.Overloaded ? WaitersRetryAfter : null });
 

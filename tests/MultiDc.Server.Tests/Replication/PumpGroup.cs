@@ -28,6 +28,7 @@ internal sealed class PumpGroup : IDisposable
     private readonly long refillBytesPerSecond;
     private readonly Func<Replica, LogBudget>? logBudgets;
     private readonly Func<Replica, BacklogBudget>? backlogs;
+    private readonly Func<Replica, TimeProvider>? clocks;
 
     private readonly GroupConfiguration founders;
 
@@ -50,8 +51,9 @@ internal sealed class PumpGroup : IDisposable
         int witnesses = 0, bool canBeReadAnywhere = true, ChangeHistoryOptions? history = null, Func<IReadOnlyList<DatacenterTag>>? preferredLeaders = null, ReplicaMetrics? metrics = null,
         IReadOnlyList<ReplicaPlace>? places = null, bool canGoOnWhileWriting = false, long maxRefillLogBytes = 1 << 30,
         long refillBytesPerSecond = long.MaxValue, Func<Replica, LogBudget>? logBudgets = null, bool hasSuspicions = false,
-        Func<Replica, BacklogBudget>? backlogs = null)
+        Func<Replica, BacklogBudget>? backlogs = null, Func<Replica, TimeProvider>? clocks = null)
     {
+        this.clocks = clocks;
         this.backlogs = backlogs;
         this.hasSuspicions = hasSuspicions;
         this.logBudgets = logBudgets;
@@ -113,7 +115,7 @@ internal sealed class PumpGroup : IDisposable
             Storage = storage,
             Transport = Network,
             Random = new SeededRandomSource((seed * 1000) + (storage.Epoch.Value * 10) + replica.Address.Datacenter.Value[0] + (ulong)(replica.Address.Ordinal - 1)),
-            Time = replica.Time,
+            Time = clocks?.Invoke(replica) ?? replica.Time,
             Metrics = metrics,
             Logger = NullLogger<ReplicaPump>.Instance,
             Load = replica.Load,

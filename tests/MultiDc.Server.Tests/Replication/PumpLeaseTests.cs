@@ -40,6 +40,22 @@ public sealed class PumpLeaseTests
         Assert.Equal("v", PumpGroup.Done(read));
     }
 
+    [Theory, InlineData(true), InlineData(false)]
+    public void After_a_jump_of_the_wall_clock_a_quorum_is_asked(bool canBeReadAnywhere)
+    {
+        var step = TimeSpan.Zero;
+        using var group = LeaderWithLease(out var leader, canBeReadAnywhere, clocks: one => new MachineClock(one.Time, () => step));
+        group.Network.Rule = static _ => Fate.Drop;
+        Assert.Equal("v", group.ReadNow(leader, "k"));
+        step = TimeSpan.FromSeconds(8);
+        var read = PumpGroup.Read(leader, "k");
+        group.Run();
+        Assert.False(read.IsCompleted);
+        group.Network.Rule = static _ => Fate.Deliver;
+        group.Tick(2, leader);
+        Assert.Equal("v", PumpGroup.Done(read));
+    }
+
     /// <summary>etcd 20418: the leader was paused between the check of its lease and its answer, and another was elected meanwhile.</summary>
     [Theory, InlineData(true), InlineData(false)]
     public void A_pause_while_the_state_is_read_is_noticed_before_the_answer_leaves(bool canBeReadAnywhere)
@@ -223,9 +239,10 @@ public sealed class PumpLeaseTests
         _ => null,
     };
 
-    private static PumpGroup LeaderWithLease(out Replica leader, bool canBeReadAnywhere = true, RaftNodeOptions? nodeOptions = null)
+    private static PumpGroup LeaderWithLease(
+        out Replica leader, bool canBeReadAnywhere = true, RaftNodeOptions? nodeOptions = null, Func<Replica, TimeProvider>? clocks = null)
     {
-        var group = new PumpGroup(nodeOptions: nodeOptions ?? WithLease, canBeReadAnywhere: canBeReadAnywhere);
+        var group = new PumpGroup(nodeOptions: nodeOptions ?? WithLease, canBeReadAnywhere: canBeReadAnywhere, clocks: clocks);
         leader = group.ElectLeader();
         group.Put(leader, group.OpenSession(leader), 1, "k", "v");
         TickWithClocks(group, 21);
@@ -257,5 +274,15 @@ public sealed class PumpLeaseTests
 
             group.Tick(1);
         }
+    }
+
+    // Only a clock with the system's timers is watched for steps.
+    private sealed class MachineClock(TimeProvider time, Func<TimeSpan> step) : TimeProvider
+    {
+        public override long TimestampFrequency => time.TimestampFrequency;
+
+        public override long GetTimestamp() => time.GetTimestamp();
+
+        public override DateTimeOffset GetUtcNow() => time.GetUtcNow() + step();
     }
 }

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Time.Testing;
 using MultiDc.Raft;
 using MultiDc.Server.Pump;
+using MultiDc.Testing.Time;
 
 namespace MultiDc.Server.Tests.Replication;
 
@@ -45,6 +46,17 @@ public sealed class StateFreshnessTests
         await refresh;
         Assert.Equal(before, freshness.FreshAt);
         Assert.Equal(TimeSpan.FromMilliseconds(500), time.GetElapsedTime(freshness.FreshAt!.Value));
+    }
+
+    [Fact]
+    public async Task A_jump_of_the_wall_clock_makes_the_state_too_old()
+    {
+        var clock = new SteppedWallClock();
+        var watched = new StateFreshness(
+            static _ => Task.FromResult<LogIndex?>(new LogIndex(7)), static _ => Task.FromResult(true), clock);
+        await watched.RefreshAsync();
+        clock.Step(TimeSpan.FromHours(2));
+        Assert.True(watched.Age > TimeSpan.FromHours(1));
     }
 
     /// <summary>What the leader proves while a state is read, it proves of a state that has what was written since.</summary>

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Options;
+using MultiDc.Client.Clocks;
 using MultiDc.Client.Locks;
 using MultiDc.OrleansProviders.GlobalGrains.Core;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
@@ -11,16 +12,19 @@ namespace MultiDc.OrleansProviders.GlobalGrains.Guard;
 internal sealed class SiloLease(SiloRecord record, IHeldLock held)
 {
     private readonly ConcurrentDictionary<GrainType, long> claims = new();
+
+    // Its public properties may block while they wait for a confirmation.
+    private readonly DistributedLock? own = held as DistributedLock;
     private volatile bool isLost;
 
     public SiloRecord Record => record;
 
-    /// <summary>Reads the clock. Once it is false, it stays false.</summary>
+    /// <summary>Reads the clock. Once it is false, it stays false. An answer from memory also needs <see cref="ConfirmAsync"/>.</summary>
     public bool IsHeld
     {
         get
         {
-            if (!held.IsHeld)
+            if (!(own?.IsAlive ?? held.IsHeld))
             {
                 isLost = true;
             }
@@ -29,11 +33,14 @@ internal sealed class SiloLease(SiloRecord record, IHeldLock held)
         }
     }
 
-    /// <inheritdoc cref="IHeldLock.TimeLeft"/>
-    public TimeSpan TimeLeft => IsHeld ? held.TimeLeft : TimeSpan.Zero;
+    /// <summary>How long the lease certainly lasts. Zero while it awaits a confirmation.</summary>
+    public TimeSpan TimeLeft => IsHeld ? own?.CertainTimeLeft ?? held.TimeLeft : TimeSpan.Zero;
 
     /// <summary>The types that may have a stored claim under this lease, with or without an activation.</summary>
     public IEnumerable<GrainType> ClaimedTypes => claims.Where(static count => count.Value != 0).Select(static count => count.Key);
+
+    /// <summary>Completes at once, unless the wall clock has jumped past the lease's end. Then it awaits a renewal or the loss.</summary>
+    public Task ConfirmAsync() => own?.ConfirmAsync() ?? Task.CompletedTask;
 
     /// <summary>A claim counts from before it is written until it is known to be refused or released.</summary>
     public void CountClaim(GrainType type, int change) =>
@@ -49,6 +56,9 @@ internal sealed class LocalSilo(
     private volatile SiloLease? lease;
 
     public TimeProvider Time { get; } = options.Value.Time;
+
+    /// <summary>The clock for permits that this silo holds.</summary>
+    public WaryClock WaryTime { get; } = new(options.Value.Time);
 
     public Random Random { get; } = options.Value.Random;
 
