@@ -1,5 +1,5 @@
 using System.ComponentModel;
-using System.Diagnostics;
+using MultiDc.Client.Clocks;
 using MultiDc.CommandLine;
 using MultiDc.Host.Shell;
 
@@ -142,7 +142,7 @@ internal sealed class LinuxJob : IJob
     private bool FeedWatchdog()
     {
         var (former, next) = (toldDeadline, deadline());
-        if (Stopwatch.GetTimestamp() >= former)
+        if (BootClock.Instance.GetTimestamp() >= former)
         {
             return false;
         }
@@ -153,7 +153,7 @@ internal sealed class LinuxJob : IJob
         }
 
         toldDeadline = next;
-        return Stopwatch.GetTimestamp() < former;
+        return BootClock.Instance.GetTimestamp() < former;
     }
 
     private void ReplaceWatchdog(long next)

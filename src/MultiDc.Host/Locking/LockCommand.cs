@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using System.Diagnostics;
 using MultiDc.Client;
+using MultiDc.Client.Clocks;
 using MultiDc.Client.Locks;
 using MultiDc.CommandLine;
 using MultiDc.CommandLine.Commands;
@@ -97,7 +97,7 @@ internal static class LockCommand
     private static IJob Start(LockedCommand command, DistributedLock held, TimeSpan timeToLive, Surroundings surroundings)
     {
         // The watchdog acts after Lost, and before another can have the lock.
-        var margin = (long)(timeToLive.TotalSeconds / 20 * Stopwatch.Frequency);
+        var margin = (long)(timeToLive.TotalSeconds / 20 * BootClock.Instance.TimestampFrequency);
         var token = $"{held.Token.Value}";
         return LinuxJob.IsPossible
             ? new LinuxJob(command, token, () => held.Lease.ValidUntil - margin, surroundings)

@@ -1,6 +1,6 @@
-using System.Diagnostics;
 using System.Runtime.InteropServices;
 using System.Text;
+using MultiDc.Client.Clocks;
 using MultiDc.CommandLine;
 using MultiDc.Host.Shell;
 using MultiDc.Trials;
@@ -16,7 +16,7 @@ internal static class Watchdog
     public const string Name = "lock-watchdog";
 
     // An upgrade may replace the program's files while multidc waits for the lock.
-    private const string Version = "1";
+    private const string Version = "2";
 
     /// <summary>Starts it with the arguments of <see cref="Descendants"/>.</summary>
     /// <exception cref="System.ComponentModel.Win32Exception">The system refuses.</exception>
@@ -28,7 +28,7 @@ internal static class Watchdog
             hasOwnSession: true);
     }
 
-    /// <summary>Sets the deadline. It is a timestamp of <see cref="Stopwatch"/>, whose clock all processes share.</summary>
+    /// <summary>Sets the deadline. It is a timestamp of the <see cref="BootClock"/>, which all processes share.</summary>
     public static bool TryTell(HelperProcess watchdog, long deadline, ProcessKey command) =>
         watchdog.TryWrite(MemoryMarshal.AsBytes<long>([deadline, command.Id, command.Start]));
 
@@ -57,7 +57,7 @@ internal static class Watchdog
         for (var deadline = long.MaxValue; ;)
         {
             // The clock comes before the input. So a pause of this process does not kill a job whose lock was renewed.
-            var left = Stopwatch.GetElapsedTime(Stopwatch.GetTimestamp(), deadline);
+            var left = BootClock.Instance.GetElapsedTime(BootClock.Instance.GetTimestamp(), deadline);
             if (Posix.WaitForInput((int)Math.Clamp(Math.Ceiling(left.TotalMilliseconds), 0, int.MaxValue)))
             {
                 if (Linux.Read(0, bytes, bytes.Length) != bytes.Length)

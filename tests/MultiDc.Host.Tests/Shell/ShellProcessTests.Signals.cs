@@ -89,7 +89,7 @@ public sealed partial class ShellProcessTests
     {
         var output = await RunAsync("""
             MARK=$PWD job main & disown; await test -s main.ids
-            { head -c 24 /dev/zero; await ended $! >&2; } | multidc lock-watchdog 1 $$ $(cut -d' ' -f22 /proc/$$/stat) False MARK=$PWD
+            { head -c 24 /dev/zero; await ended $! >&2; } | multidc lock-watchdog 2 $$ $(cut -d' ' -f22 /proc/$$/stat) False MARK=$PWD
             """);
 
         Assert.Equal("multidc: the lock is not renewed any more, so its command was killed\n", output);

@@ -16,10 +16,10 @@ internal sealed partial class ReadCache(
 
     private readonly Lock gate = new();
     private readonly ResultTable table = new(options.Value.CachedReadBytes);
-    private readonly long beganAt = silo.Time.GetTimestamp();
+    private readonly long beganAt = silo.WaryTime.GetTimestamp();
     private long reportedBytes;
 
-    private TimeSpan Now => silo.Time.GetElapsedTime(beganAt);
+    private TimeSpan Now => silo.WaryTime.GetElapsedTime(beganAt);
 
     /// <summary>Null if the call is not a cached read.</summary>
     public byte[]? KeyOf(RelayedCall call) =>

@@ -34,6 +34,7 @@ internal sealed partial class ActivationGuard(
 
     public async Task InvokeAsync(IIncomingGrainCallContext call, Ownership ownership)
     {
+        await ownership.ConfirmLeaseAsync();
         if (!ownership.IsValid)
         {
             ownership.Deactivate(Ended);
@@ -49,7 +50,14 @@ internal sealed partial class ActivationGuard(
         var patience = running.IsCompleted ? default : ownership.PatienceOf(OrleansTypes.IsOfTransactions(call.Request.GetInterfaceType()));
         try
         {
-            await running.WaitAsync(patience);
+            try
+            {
+                await running.WaitAsync(patience);
+            }
+            finally
+            {
+                await ownership.ConfirmLeaseAsync();
+            }
         }
         catch (OperationCanceledException abandoned) when (patience.IsCancellationRequested && abandoned.CancellationToken == patience)
         {

@@ -88,6 +88,9 @@ internal sealed class Ownership(IGrainContext context, Guid id, TimeProvider tim
     /// <summary>True until its first call or write. Its states are then as they were when it took its claim.</summary>
     public bool IsLoading => !hasLoaded;
 
+    /// <inheritdoc cref="SiloLease.ConfirmAsync"/>
+    public Task ConfirmLeaseAsync() => Lease?.ConfirmAsync() ?? Task.CompletedTask;
+
     public void EndLoading() => hasLoaded = true;
 
     public void BeginCall()
