@@ -332,7 +332,8 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
 
             // If the interrupted run has written a key with a time to live, it has its end already.
             var isSame = present is not null && present.Value.Span.SequenceEqual(entry.Value!.Value.Span)
-                && (left is null ? present.Lease.IsNone : !present.Lease.IsNone && !options.Overwrite);
+                && (left is null ? present.Lease.IsNone : !present.Lease.IsNone && !options.Overwrite)
+                && !(options.Overwrite && OrleansKey.IsTickHorizon(entry));
             if (left < TimeToLive.MinLength && !isSame)
             {
                 counts.Expired += onlyDeletes ? 0 : 1;

@@ -58,6 +58,9 @@ internal readonly record struct OrleansKey(OrleansKeyKind Kind, string Applicati
     public static bool IsIndexMark(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
         value.IsEmpty && Encoding.UTF8.GetString(key).Split('/') is [_, "index", _, "m", ['{', ..], ..];
 
+    /// <summary>Silos notice a restore by the version of this key, so that they do not repeat reminder ticks.</summary>
+    public static bool IsTickHorizon(in BackupEntry entry) => entry.Key.Span.EndsWith("/ticks"u8) && Of(entry).Kind == OrleansKeyKind.Owned;
+
     public static bool IsMembershipTable(in BackupEntry entry) =>
         entry.Key.Span.EndsWith("}/table"u8) && entry.Key.Span.IndexOf("/clusters/{"u8) > 0 && Of(entry).Kind == OrleansKeyKind.Owned;
 
@@ -67,7 +70,7 @@ internal readonly record struct OrleansKey(OrleansKeyKind Kind, string Applicati
     private static OrleansKeyKind KindOf(string[] key, bool isVersion1, bool isJson) => key switch
     {
         [_, "owners" or "ticks" or "uploads" or "clusters", ['{', ..], ..] when isVersion1 => OrleansKeyKind.Owned,
-        [_, "global", ['{', ..], "status", _] or [_, "searched"] when isVersion1 => OrleansKeyKind.Owned,
+        [_, "global", ['{', ..], "status", _] or [_, "searched" or "ticks"] when isVersion1 => OrleansKeyKind.Owned,
         [_, "index", _, "e" or "m" or "b", .., [.., '}']] when isVersion1 => OrleansKeyKind.Owned,
         [_, "index", "workers" or "audits", _] when isJson => OrleansKeyKind.Owned,
         [_, "directory", _, _, ..] when isJson => OrleansKeyKind.Owned,

@@ -27,6 +27,9 @@ internal sealed class ApplicationKeys(string application)
 
     public string AllTicks => $"{application}/ticks/";
 
+    /// <summary>The time since which the claims of reminder ticks are complete.</summary>
+    public string TickHorizon => $"{application}/ticks";
+
     public string AllUploads => $"{application}/uploads/";
 
     public string AllStates => $"{application}/state/";

@@ -44,6 +44,7 @@ public sealed class KeyKindTests
         ("HolderOf", ApplicationKeys.HolderOf(State), OrleansKeyKind.Owned),
         ("UploadOf", Application.UploadOf(Parts), OrleansKeyKind.Owned),
         ("LastTick", Application.LastTick(Grain, "bill"), OrleansKeyKind.Owned),
+        ("TickHorizon", Application.TickHorizon, OrleansKeyKind.Owned),
         ("MembershipTable", Application.MembershipTable("eu"), OrleansKeyKind.Owned),
         ("Heartbeat", Application.Heartbeat("eu", SiloAddress.Zero), OrleansKeyKind.Owned),
         ("Activation", Application.Activation("eu", Grain), OrleansKeyKind.Owned),
