@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using MultiDc.Client.Clocks;
 using MultiDc.OrleansProviders;
 using MultiDc.OrleansProviders.Hosting;
 using MultiDc.OrleansProviders.OrleansInternals;
@@ -27,7 +28,7 @@ public static class MultiDcReminderExtensions
     /// </para>
     /// <para>
     /// Defaults: the keyspace <c>default</c>, and the host's MultiDc client. Silos read the reminder table every 30 seconds, and claim each
-    /// tick with a write. An application with only one cluster can turn off <see cref="MultiDcReminderTableOptions.ClaimTicks"/>.
+    /// tick with a write. A reminder's latest tick fires once if it certainly has not run, however late.
     /// </para>
     /// </remarks>
     /// <example>
@@ -72,6 +73,7 @@ public static class MultiDcReminderExtensions
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IIncomingGrainCallFilter, TickFilter>());
         services.TryAddSingleton(CreateClaims);
         services.TryAddSingleton<RemindableClasses>();
+        services.TryAddSingleton(CreateHorizon);
         services.TryAddSingleton<MissedTicks>();
         services.TryAddSingleton<OpenTicks>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(static provider => provider.GetRequiredService<OpenTicks>());
@@ -90,7 +92,13 @@ public static class MultiDcReminderExtensions
         return services;
     }
 
-    private static TimeProvider TimeOf(IServiceProvider services) => services.GetService<TimeProvider>() ?? TimeProvider.System;
+    // A claim that waits during a suspension of the machine must know how late it is.
+    private static TimeProvider TimeOf(IServiceProvider services) =>
+        BootClock.For(services.GetService<TimeProvider>() ?? TimeProvider.System);
+
+    private static TickHorizon CreateHorizon(IServiceProvider services) => new(
+        new(services, services.GetRequiredService<IOptions<MultiDcReminderTableOptions>>().Value),
+        services.GetRequiredService<ILogger<TickHorizon>>());
 
     private static TickClaims CreateClaims(IServiceProvider services)
     {

@@ -1,122 +1,217 @@
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 using MultiDc.Client;
+using MultiDc.Routing;
 using Orleans.Reminders;
 
 namespace MultiDc.OrleansProviders.Reminders;
 
 /// <summary>
-/// When a silo joins or leaves, a reminder has no timer until its new silo has read the table, and Orleans skips a tick that is due
-/// meanwhile. This class fires that tick. It runs on the reminder service's scheduler, so <see cref="TickFilter"/> claims its calls too.
+/// Fires a reminder's latest tick if it certainly has not run, however late. Orleans skips a tick that is due while no timer waits for it,
+/// and never repeats one that has failed. It runs on the reminder service's scheduler, so <see cref="TickFilter"/> claims its calls too.
 /// </summary>
-internal sealed partial class MissedTicks(IServiceProvider services, OpenTicks open, ILogger<MissedTicks> logger)
+[SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle.")]
+internal sealed partial class MissedTicks(IServiceProvider services, OpenTicks open, TickHorizon horizon, ILogger<MissedTicks> logger)
 {
     // A silo has between one and 30 ranges. Each is checked in about this many round trips, within the following limits.
     private const int RoundTrips = 50;
     private const int MinChecksAtOnce = 8;
     private const int MaxChecksAtOnce = 1024;
 
-    // One membership change causes many reads.
-    private static readonly TimeSpan SettlingTime = TimeSpan.FromSeconds(5);
+    // After an outage, every reminder may have a missed tick. The others wait in the table.
+    private const int MaxTicksAtOnce = 16_384;
 
-    private MembershipVersion? version;
-    private long changedAt;
+    // A first tick that is due this soon after its registration may be over before Orleans has started its timer.
+    private static readonly TimeSpan TimerStartTime = TimeSpan.FromSeconds(1);
+
+    private readonly SemaphoreSlim slots = new(MaxTicksAtOnce);
+    private MembershipVersion? membership;
+    private long? sweptAt;
+    private Task<DateTime>? readingHorizon;
+    private bool isHorizonStale;
 
     private TickClaims Claims => field ??= services.GetRequiredService<TickClaims>();
+
+    private RemindableClasses Classes => field ??= services.GetRequiredService<RemindableClasses>();
 
     // The clock of Orleans' reminder timers.
     private TimeProvider Time =>
         field ??= services.GetKeyedService<TimeProvider>(ReminderTimeProviderNames.Reminders) ?? TimeProvider.System;
 
-    private bool IsInReminderService => services.GetRequiredService<IGrainContextAccessor>().GrainContext is IReminderService;
+    private DateTime Now => Time.GetUtcNow().UtcDateTime;
 
-    /// <summary>Passes the rows of a range on. After a membership change, it checks their latest ticks in the background.</summary>
-    public async Task<ReminderTableData> ObserveAsync(Task<ReminderTableData> reading)
+    private TimeSpan RefreshPeriod => services.GetRequiredService<IOptions<ReminderOptions>>().Value.RefreshReminderListPeriod;
+
+    // Outside the reminder service, a call would need no claim.
+    private bool IsInReminderService => services.GetRequiredService<IGrainContextAccessor>().GrainContext is IReminderService
+        && services.GetRequiredService<IReminderTable>() is MultiDcReminderTable;
+
+    /// <summary>Passes the rows of a range on, and checks their latest ticks in the background.</summary>
+    public async Task<ReminderTableData> ObserveRefreshAsync(Task<ReminderTableData> reading)
     {
-        if (!IsInReminderService || services.GetRequiredService<IReminderTable>() is not MultiDcReminderTable || !FollowsChange())
+        var rows = await reading;
+        if (IsInReminderService)
         {
-            return await reading;
+            FollowRefresh();
+            ReminderEntry[] periodic = [.. rows.Reminders.Where(static row => row.Period > TimeSpan.Zero)];
+            if (periodic.Length > 0)
+            {
+                BeginCheck(() => CheckRangeAsync(periodic));
+            }
         }
 
-        try
-        {
-            var rows = await reading;
-            CheckAsync([.. rows.Reminders], changedAt).Ignore();
-            return rows;
-        }
-        catch (Exception)
-        {
-            // The timers will start only with a later read.
-            version = null;
-            throw;
-        }
+        return rows;
     }
 
-    [LoggerMessage(6377, LogLevel.Warning, "Could not check for reminder ticks that were missed while a silo joined or left")]
+    /// <summary>Passes the result of a registration on, and checks a first tick that is due already.</summary>
+    public async Task<string?> ObserveRegistrationAsync(ReminderEntry row, Task<string?> writing)
+    {
+        if (!IsInReminderService || row.Period <= TimeSpan.Zero)
+        {
+            return await writing;
+        }
+
+        // The application's first reminder needs a horizon before its silo can fail.
+        if (readingHorizon is null or { IsFaulted: true })
+        {
+            BeginCheck(() => ReadHorizonAsync(row.StartAt < Now ? row.StartAt : Now));
+        }
+
+        var etag = await writing;
+        Claims.Ledger.Forget(row.GrainId, row.ReminderName);
+        if (row.StartAt - Now < TimerStartTime)
+        {
+            BeginCheck(() => CheckFirstTickAsync(row));
+        }
+
+        return etag;
+    }
+
+    [LoggerMessage(6377, LogLevel.Warning, "Could not check for missed reminder ticks. The next refresh will try again")]
     private static partial void LogCheckFailed(ILogger logger, Exception exception);
 
     [LoggerMessage(6378, LogLevel.Error, "Could not deliver a missed tick of reminder '{Name}' to {Grain}")]
     private static partial void LogTickFailed(ILogger logger, string name, GrainId grain, Exception exception);
 
-    private bool FollowsChange()
+    // Each range of a refresh comes here.
+    private void FollowRefresh()
     {
         var current = services.GetRequiredService<IClusterMembershipService>().CurrentSnapshot.Version;
-        if (version != current)
+        if (membership != current)
         {
-            version = current;
-            changedAt = Time.GetTimestamp();
+            membership = current;
+            Claims.Ledger.NoteMembershipChange();
         }
 
-        return Time.GetElapsedTime(changedAt) < SettlingTime;
+        sweptAt ??= Time.GetTimestamp();
+        if (Time.GetElapsedTime(sweptAt.Value) >= RefreshPeriod)
+        {
+            sweptAt = Time.GetTimestamp();
+            Claims.Ledger.Sweep();
+            isHorizonStale = true;
+        }
     }
 
-    private async Task CheckAsync(ReminderEntry[] rows, long change)
+    // A tick must not inherit the request context of the call that registered its reminder.
+    private void BeginCheck(Func<Task> check) => Background.Begin(async () =>
     {
         // Orleans must start its timers first, because they cover only the time from then on.
         await Task.Yield();
         try
         {
-            var checksAtOnce = Math.Clamp(rows.Length / RoundTrips, MinChecksAtOnce, MaxChecksAtOnce);
-            foreach (var chunk in rows.Where(static row => row.Period > TimeSpan.Zero).Chunk(checksAtOnce))
-            {
-                // After a further change, all ranges are read and checked again.
-                if (change != changedAt)
-                {
-                    return;
-                }
-
-                var now = Time.GetUtcNow().UtcDateTime;
-                var started = chunk.Where(row => row.StartAt <= now);
-                await Task.WhenAll(started.Select(row => CheckAsync(row, new(row.StartAt, row.Period, now))));
-            }
+            await check();
         }
-        catch (Exception exception)
+        catch (Exception exception) when (!open.Stopping.IsCancellationRequested)
         {
-            // Checking again with the next read would sustain an overload.
-            if (exception is not MultiDcRejectedException { Reason: RejectionReason.Overloaded })
-            {
-                version = null;
-            }
-
             LogCheckFailed(logger, exception);
         }
+    }).Ignore();
+
+    private Task<DateTime> ReadHorizonAsync(DateTime now)
+    {
+        if (readingHorizon is null or { IsFaulted: true } || (isHorizonStale && readingHorizon.IsCompleted))
+        {
+            isHorizonStale = false;
+            readingHorizon = horizon.ReadAsync(now);
+        }
+
+        return readingHorizon;
     }
 
-    private async Task CheckAsync(ReminderEntry row, TickStatus tick)
+    // It ends with its first failure, because further reads would sustain an overload.
+    private async Task CheckRangeAsync(ReminderEntry[] rows)
     {
-        if (CanFire(tick) && await Claims.IsMissedAsync(row.GrainId, row.ReminderName, tick) && CanFire(tick))
+        var beganAt = Time.GetTimestamp();
+        var beganIn = membership;
+        var since = await ReadHorizonAsync(Now);
+        var checksAtOnce = Math.Clamp(rows.Length / RoundTrips, MinChecksAtOnce, MaxChecksAtOnce);
+        foreach (var chunk in rows.Where(row => FindDoubtfulTick(row) is not null).Chunk(checksAtOnce))
         {
-            FireAsync(row, tick).Ignore();
+            await Task.WhenAll(chunk.Select(row => CheckAsync(row, since)));
+
+            // A newer read of the table continues with the remaining rows.
+            if (membership != beganIn || Time.GetElapsedTime(beganAt) >= 2 * RefreshPeriod)
+            {
+                return;
+            }
         }
     }
 
-    // Outside the reminder service, the call would need no claim.
-    private bool CanFire(TickStatus tick) =>
-        Time.GetUtcNow().UtcDateTime - TickClaims.DueTimeOf(tick) < TickDelivery.MaxDelay
-        && !open.Stopping.IsCancellationRequested && IsInReminderService;
+    private async Task CheckFirstTickAsync(ReminderEntry row)
+    {
+        // Timers count whole milliseconds, and must not end early.
+        if (row.StartAt - Now is { Ticks: > 0 } left)
+        {
+            await Task.Delay(left + TimeSpan.FromMilliseconds(20), Time, open.Stopping);
+        }
+
+        // The handler of an earlier tick may have registered the reminder again.
+        await open.WaitForAsync(row.GrainId, row.ReminderName);
+        await CheckAsync(row, since: row.StartAt);
+    }
+
+    // As with Orleans' timers, a tick does not begin while another of the same reminder is running.
+    private TickStatus? FindDoubtfulTick(ReminderEntry row)
+    {
+        var tick = new TickStatus(row.StartAt, row.Period, Now);
+        var isDoubtful = row.StartAt <= tick.CurrentTickTime
+            && Claims.Ledger.NeedsCheck(row.GrainId, row.ReminderName, TickClaims.DueTimeOf(tick))
+            && !open.HasAny(row.GrainId, row.ReminderName)
+            && Classes.Contains(row.GrainId.Type);
+        return isDoubtful ? tick : null;
+    }
+
+    private async Task CheckAsync(ReminderEntry row, DateTime since)
+    {
+        await slots.WaitAsync(open.Stopping);
+        var firing = Task.CompletedTask;
+        try
+        {
+            if (FindDoubtfulTick(row) is { } tick && await Claims.IsMissedAsync(row.GrainId, row.ReminderName, tick, since))
+            {
+                firing = FireAsync(row, tick);
+            }
+        }
+        catch (OrleansException unreadable) when (unreadable is not MultiDcException)
+        {
+            // One damaged claim must not hide the ticks of all later rows.
+            LogCheckFailed(logger, unreadable);
+        }
+        finally
+        {
+            ReleaseAfterAsync(firing).Ignore();
+        }
+    }
 
     private async Task FireAsync(ReminderEntry row, TickStatus tick)
     {
+        if (open.Stopping.IsCancellationRequested || !IsInReminderService)
+        {
+            return;
+        }
+
         try
         {
             var grain = services.GetRequiredService<IGrainFactory>().GetGrain<IRemindable>(row.GrainId);
@@ -126,5 +221,11 @@ internal sealed partial class MissedTicks(IServiceProvider services, OpenTicks o
         {
             LogTickFailed(logger, row.ReminderName, row.GrainId, exception);
         }
+    }
+
+    private async Task ReleaseAfterAsync(Task firing)
+    {
+        await firing;
+        slots.Release();
     }
 }

@@ -19,6 +19,9 @@ internal sealed class MultiDcReminderTable(IServiceProvider services, IOptions<M
     private ILocalSiloDetails? silo;
     private MissedTicks? missedTicks;
 
+    // Null unless the host was started, and claims no ticks.
+    private TickHorizon? horizonToSuspend;
+
     private TimerRestart? timerRestart;
 
     public void Participate(ISiloLifecycle lifecycle)
@@ -28,6 +31,10 @@ internal sealed class MultiDcReminderTable(IServiceProvider services, IOptions<M
         {
             silo = services.GetRequiredService<ILocalSiloDetails>();
             missedTicks = services.GetRequiredService<MissedTicks>();
+        }
+        else
+        {
+            horizonToSuspend = services.GetRequiredService<TickHorizon>();
         }
     }
 
@@ -55,7 +62,8 @@ internal sealed class MultiDcReminderTable(IServiceProvider services, IOptions<M
     {
         var reading = ReadAsync(refreshes, IntervalsOf(begin, end), cancellationToken);
         reading = timerRestart?.MarkAsync(reading) ?? reading;
-        return missedTicks?.ObserveAsync(reading) ?? reading;
+        horizonToSuspend?.SuspendAsync().Ignore();
+        return missedTicks?.ObserveRefreshAsync(reading) ?? reading;
     }
 
     public async Task<ReminderEntry?> ReadRow(GrainId grainId, string reminderName, CancellationToken cancellationToken)
@@ -65,19 +73,10 @@ internal sealed class MultiDcReminderTable(IServiceProvider services, IOptions<M
         return entry is null ? null : StoredReminder.Read(entry);
     }
 
-    public async Task<string?> UpsertRow(ReminderEntry entry, CancellationToken cancellationToken)
+    public Task<string?> UpsertRow(ReminderEntry entry, CancellationToken cancellationToken)
     {
-        // The cluster that registers a reminder has its grain, so it should fire it.
-        var first = new LastTick(null, silo?.SiloAddress, silo?.ClusterId);
-        var result = await connection.Keyspace.BatchAsync(
-            [
-                Do.PutBytes(connection.Keys.Reminder(entry.GrainId, entry.ReminderName), StoredValue.OfJson(StoredReminder.Of(entry))),
-                Do.PutBytes(connection.Keys.LastTick(entry.GrainId, entry.ReminderName), StoredValue.OfJson(first)),
-            ],
-            cancellationToken).ConfigureAwait(false);
-
-        // If ranges part the two keys, this is the revision of the lower shard, which has the reminder.
-        return result.Revision.ToString();
+        var writing = WriteAsync(entry, cancellationToken);
+        return missedTicks?.ObserveRegistrationAsync(entry, writing) ?? writing;
     }
 
     public async Task<bool> RemoveRow(GrainId grainId, string reminderName, string eTag, CancellationToken cancellationToken)
@@ -100,6 +99,21 @@ internal sealed class MultiDcReminderTable(IServiceProvider services, IOptions<M
         {
             await connection.Keyspace.DeleteRangeAsync(KeyInterval.OfPrefix(prefix), cancellationToken).ConfigureAwait(false);
         }
+    }
+
+    private async Task<string?> WriteAsync(ReminderEntry entry, CancellationToken cancellationToken)
+    {
+        // The cluster that registers a reminder has its grain, so it should fire it.
+        var first = new LastTick(null, silo?.SiloAddress, silo?.ClusterId);
+        var result = await connection.Keyspace.BatchAsync(
+            [
+                Do.PutBytes(connection.Keys.Reminder(entry.GrainId, entry.ReminderName), StoredValue.OfJson(StoredReminder.Of(entry))),
+                Do.PutBytes(connection.Keys.LastTick(entry.GrainId, entry.ReminderName), StoredValue.OfJson(first)),
+            ],
+            cancellationToken).ConfigureAwait(false);
+
+        // If ranges part the two keys, this is the revision of the lower shard, which has the reminder.
+        return result.Revision.ToString();
     }
 
     // Orleans' ranges leave out their beginning, include their end, and wrap around if they do not rise.

@@ -4,6 +4,7 @@ using MultiDc.Client;
 using MultiDc.OrleansProviders.Hosting;
 using MultiDc.OrleansProviders.Reminders;
 using MultiDc.OrleansProviders.Shared;
+using Orleans.Reminders;
 
 namespace MultiDc.OrleansProviders;
 
@@ -32,6 +33,7 @@ public static class ReminderCopy
         await former.StartAsync(cancellationToken).ConfigureAwait(false);
         var rows = await former.ReadRows(0, 0, cancellationToken).ConfigureAwait(false);
         var connection = new ProviderConnection(services, services.OptionsOf<MultiDcReminderTableOptions>(Options.DefaultName));
+        var time = services.GetKeyedService<TimeProvider>(ReminderTimeProviderNames.Reminders) ?? TimeProvider.System;
         var copied = 0L;
         await Parallel.ForEachAsync(
             rows.Reminders,
@@ -41,8 +43,8 @@ public static class ReminderCopy
                 var key = connection.Keys.Reminder(row.GrainId, row.ReminderName);
                 var mark = connection.Keys.ReminderCopyMark(row.GrainId, row.ReminderName);
                 var putMark = Do.PutBytes(mark, StoredValue.Of([]));
-                var putTick = Do.PutBytes(
-                    connection.Keys.LastTick(row.GrainId, row.ReminderName), StoredValue.OfJson(new LastTick(null, null, null)));
+                var unclaimed = new LastTick(null, null) { Since = time.GetUtcNow().UtcDateTime };
+                var putTick = Do.PutBytes(connection.Keys.LastTick(row.GrainId, row.ReminderName), StoredValue.OfJson(unclaimed));
                 var result = await connection.Keyspace.BatchAsync(
                     [Conditions.Unchanged(key, null), Conditions.Unchanged(mark, null)],
                     [Do.PutBytes(key, StoredValue.OfJson(StoredReminder.Of(row))), putTick, putMark], [putMark], stop)

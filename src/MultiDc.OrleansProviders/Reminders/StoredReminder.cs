@@ -37,4 +37,8 @@ internal sealed record LastTick(DateTime? Due, SiloAddress? Silo, string? Cluste
     /// <summary>A silo whose cluster lets the others go first at the next tick.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SiloAddress? Yielding { get; init; }
+
+    /// <summary>For a reminder that was copied or restored: ticks before this time may have run without a claim.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTime? Since { get; init; }
 }

@@ -1,5 +1,7 @@
+using System.Text;
 using Microsoft.Extensions.Logging;
 using MultiDc.Client;
+using MultiDc.Grains;
 using MultiDc.OrleansProviders.Shared;
 
 namespace MultiDc.OrleansProviders.Reminders;
@@ -19,9 +21,13 @@ internal sealed partial class TickClaims(
     ProviderConnection connection, TimeSpan takeoverDelay, string clusterId, Func<SiloAddress, bool> isMember, TimeProvider time,
     ProviderMetrics metrics, ILogger logger)
 {
+    public static readonly TimeSpan MaxClockDifference = TimeSpan.FromMinutes(10);
+
     private static readonly TimeSpan MaxPatience = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan MaxClockDifference = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
+
+    /// <summary>What this silo has learned from the claims that it has read and written.</summary>
+    public TickLedger Ledger { get; } = new(time);
 
     /// <summary>True if this silo must fire the tick. False if another has, or if the reminder was changed or removed.</summary>
     /// <param name="grain">The reminder's grain.</param>
@@ -33,9 +39,13 @@ internal sealed partial class TickClaims(
     public async Task<bool> TryClaimAsync(GrainId grain, string name, TickStatus tick, SiloAddress self, CancellationToken stopping)
     {
         var (rowKey, tickKey) = (connection.Keys.Reminder(grain, name), connection.Keys.LastTick(grain, name));
-        var claim = new LastTick(DueTimeOf(tick), self, clusterId);
+        var due = DueTimeOf(tick);
+        var claim = new LastTick(due, self, clusterId);
         var startedAt = time.GetTimestamp();
         var (hasWaited, mayHaveClaimed) = (false, false);
+
+        // An earlier attempt may have left this silo's claim behind. Writing it again also stops a release that is still on its way.
+        var mayReclaim = Ledger.IsUnsent(grain, name, due);
         while (true)
         {
             TimeSpan pause;
@@ -45,9 +55,20 @@ internal sealed partial class TickClaims(
                 var last = read[1] is { } entry ? StoredValue.JsonOf<LastTick>(entry) : null;
                 var now = tick.CurrentTickTime + time.GetElapsedTime(startedAt);
                 var isAhead = last?.Due - now > MaxClockDifference;
-                if (read[0] is not { } row || !IsOfSchedule(tick, StoredReminder.Read(row)) || (last?.Due >= claim.Due && !isAhead))
+                if (mayHaveClaimed && !mayReclaim && IsClaimOf(last, tick, self))
                 {
-                    return mayHaveClaimed && IsClaimOf(last, tick, self);
+                    return Take();
+                }
+
+                if (read[0] is not { } row || !IsOfSchedule(tick, StoredReminder.Read(row)))
+                {
+                    return false;
+                }
+
+                if (last?.Due >= due && !isAhead && !(mayReclaim && IsClaimOf(last, tick, self)))
+                {
+                    Ledger.NoteClaimed(grain, name, due, read[1]!.ModifyRevision);
+                    return false;
                 }
 
                 // An unknown silo with our ClusterId was one of ours, or is of a cluster that has the same id. So our turn is in between.
@@ -63,6 +84,7 @@ internal sealed partial class TickClaims(
                 {
                     var followsOwnFailure = last?.Silo is not null && !isStranger && last.Failed == last.Due;
                     claim = claim with { Failed = followsOwnFailure ? last!.Failed : null };
+                    Ledger.NoteUnsent(grain, name, due);
                     var result = await connection.Keyspace.BatchAsync(
                         [Conditions.Unchanged(rowKey, row), Conditions.Unchanged(tickKey, read[1])],
                         [Do.PutBytes(tickKey, StoredValue.OfJson(claim))], CancellationToken.None).ConfigureAwait(false);
@@ -74,7 +96,7 @@ internal sealed partial class TickClaims(
                         }
 
                         metrics.Takeovers.Add(isTakeover || (last?.Yielding is not null && !yields) ? 1 : 0);
-                        return true;
+                        return Take();
                     }
 
                     // Read who was quicker. It may be this silo's own write that had no answer, or a claim of the tick before.
@@ -91,8 +113,14 @@ internal sealed partial class TickClaims(
             await Task.Delay(pause, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (stopping.IsCancellationRequested)
             {
-                return mayHaveClaimed && await HoldsAsync(grain, name, tick, self).ConfigureAwait(false);
+                return mayHaveClaimed && !mayReclaim && await HoldsAsync(grain, name, tick, self).ConfigureAwait(false) && Take();
             }
+        }
+
+        bool Take()
+        {
+            Ledger.NoteSettled(grain, name, due);
+            return true;
         }
     }
 
@@ -100,18 +128,47 @@ internal sealed partial class TickClaims(
     public async Task<bool> HoldsAsync(GrainId grain, string name, TickStatus tick, SiloAddress self) =>
         IsClaimOf(await ReadLastAsync(grain, name).ConfigureAwait(false), tick, self);
 
-    /// <summary>True if nobody has claimed the tick. Until a copied reminder is claimed, its former provider may have fired it.</summary>
-    public async Task<bool> IsMissedAsync(GrainId grain, string name, TickStatus tick) =>
-        await ReadLastAsync(grain, name).ConfigureAwait(false) switch
+    /// <summary>True if the tick certainly has not run, and is worth a claim.</summary>
+    /// <param name="grain">The reminder's grain.</param>
+    /// <param name="name">The reminder's name.</param>
+    /// <param name="tick">The reminder's latest tick.</param>
+    /// <param name="horizon">The time since which claims are complete.</param>
+    public async Task<bool> IsMissedAsync(GrainId grain, string name, TickStatus tick, DateTime horizon)
+    {
+        var due = DueTimeOf(tick);
+        if (Ledger.IsUnsent(grain, name, due))
         {
-            { Due: { } claimed } => claimed < DueTimeOf(tick),
-            { Silo: not null } => true,
-            _ => false,
-        };
+            return true;
+        }
+
+        var entry = await GetAsync(connection.Keys.LastTick(grain, name)).ConfigureAwait(false);
+        var last = entry is null ? null : StoredValue.JsonOf<LastTick>(entry);
+        if (last is null or { Due: null, Silo: null, Since: null })
+        {
+            await BeginHistoryAsync(grain, name, entry, tick.CurrentTickTime).ConfigureAwait(false);
+        }
+        else if (last.Due >= due)
+        {
+            Ledger.NoteClaimed(grain, name, due, entry!.ModifyRevision);
+            return false;
+        }
+        else if (due >= horizon && (last.Since is null || due >= last.Since))
+        {
+            return true;
+        }
+
+        Ledger.NoteSettled(grain, name, due);
+        return false;
+    }
 
     /// <summary>Records how this silo's tick has failed. The silo must not send that tick again without a new claim.</summary>
     public async Task ReportAsync(GrainId grain, string name, TickStatus tick, SiloAddress self, TickFailure failure)
     {
+        if (failure != TickFailure.MayHaveRun)
+        {
+            Ledger.NoteUnsent(grain, name, DueTimeOf(tick));
+        }
+
         var key = connection.Keys.LastTick(grain, name);
         var entry = await GetAsync(key).ConfigureAwait(false);
         var last = entry is null ? null : StoredValue.JsonOf<LastTick>(entry);
@@ -160,6 +217,18 @@ internal sealed partial class TickClaims(
         last is not null && last.Due == DueTimeOf(tick) && self.Equals(last.Silo);
 
     private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
+
+    // The reminder was restored without its claim, or stored by a host that claims no ticks. Only its later ticks can be judged.
+    private async Task BeginHistoryAsync(GrainId grain, string name, KeyValueEntry? read, DateTime now)
+    {
+        var key = connection.Keys.LastTick(grain, name);
+        var row = Encoding.UTF8.GetBytes(connection.Keys.Reminder(grain, name));
+        var exists = Compare.ModifyRevision(row, CompareRelation.Greater, default);
+        var first = new LastTick(null, null) { Since = now };
+        await connection.Keyspace.BatchAsync(
+            [exists, Conditions.Unchanged(key, read)], [Do.PutBytes(key, StoredValue.OfJson(first))], CancellationToken.None)
+            .ConfigureAwait(false);
+    }
 
     private async Task<LastTick?> ReadLastAsync(GrainId grain, string name) =>
         await GetAsync(connection.Keys.LastTick(grain, name)).ConfigureAwait(false) is { } last ? StoredValue.JsonOf<LastTick>(last) : null;

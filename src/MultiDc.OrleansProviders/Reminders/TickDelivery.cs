@@ -5,12 +5,15 @@ namespace MultiDc.OrleansProviders.Reminders;
 
 /// <summary>
 /// Claims a tick and sends it, and retries while it certainly has not run. The claim is kept meanwhile, because the other clusters have
-/// seen it and will not look again. All awaits stay on the reminder service's scheduler, from which the call must be sent.
+/// seen it and will not look again soon. All awaits stay on the reminder service's scheduler, from which the call must be sent.
 /// </summary>
 internal sealed partial class TickDelivery(TickClaims claims, OpenTicks open, TimeProvider time, ILogger<TickDelivery> logger)
 {
-    /// <summary>How long a tick is retried or caught up. It is enough for Orleans to declare a crashed silo dead.</summary>
-    public static readonly TimeSpan MaxDelay = TimeSpan.FromMinutes(2);
+    /// <summary>
+    /// How long after its due time a tick is retried under one claim. It is enough for Orleans to declare a crashed silo dead. Then the
+    /// claim is freed, and <see cref="MissedTicks"/> tries again at each refresh.
+    /// </summary>
+    public static readonly TimeSpan RetryTime = TimeSpan.FromMinutes(2);
 
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(4);
@@ -115,7 +118,7 @@ internal sealed partial class TickDelivery(TickClaims claims, OpenTicks open, Ti
     private bool HasTimeFor(Claim claim, TimeSpan pause)
     {
         var delay = claim.Tick.CurrentTickTime - TickClaims.DueTimeOf(claim.Tick) + time.GetElapsedTime(claim.StartedAt) + (2 * pause);
-        return delay < claim.Tick.Period && delay < MaxDelay;
+        return delay < claim.Tick.Period && delay < RetryTime;
     }
 
     private sealed record Claim(GrainId Grain, string Name, TickStatus Tick, SiloAddress Silo, long StartedAt);

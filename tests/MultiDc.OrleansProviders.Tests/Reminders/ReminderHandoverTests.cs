@@ -65,7 +65,7 @@ public sealed class ReminderHandoverTests : ProviderTests
         await using var silo = await StartAsync("one");
         await silo.Services.GetRequiredService<IReminderTable>().UpsertRow(row);
         var tick = new TickStatus(row.StartAt, row.Period, row.StartAt);
-        Assert.False(await silo.Services.GetRequiredService<TickClaims>().IsMissedAsync(row.GrainId, row.ReminderName, tick));
+        Assert.False(await silo.Services.GetRequiredService<TickClaims>().IsMissedAsync(row.GrainId, row.ReminderName, tick, default));
     }
 
     private static async Task FailLikeNestedCallAsync(IIncomingGrainCallContext call)

@@ -94,7 +94,7 @@ public sealed class TickDeliveryTests : ProviderTests, IAsyncLifetime
     {
         var key = new ApplicationKeys("default").LastTick(Ada, "remind");
         await Keyspace.BatchAsync([Do.PutBytes(key, StoredValue.OfJson(new LastTick(null, Address(1))))]);
-        Assert.True(await ClaimsOf(1).IsMissedAsync(Ada, "remind", Tick(1)));
+        Assert.True(await ClaimsOf(1).IsMissedAsync(Ada, "remind", Tick(1), Noon));
     }
 
     [Fact]
@@ -110,7 +110,7 @@ public sealed class TickDeliveryTests : ProviderTests, IAsyncLifetime
     {
         await Open.StopAsync(CancellationToken.None);
         Assert.NotNull(await FireAsync(0, Rejection(), null));
-        Assert.True(await ClaimsOf(1).IsMissedAsync(Ada, "remind", Tick(0)));
+        Assert.True(await ClaimsOf(1).IsMissedAsync(Ada, "remind", Tick(0), Noon));
     }
 
     [Fact]
@@ -124,7 +124,70 @@ public sealed class TickDeliveryTests : ProviderTests, IAsyncLifetime
 
     [Fact]
     public async Task A_tick_that_the_former_provider_may_have_fired_is_not_missed() =>
-        Assert.False(await ClaimsOf(1).IsMissedAsync(Ada, "remind", Tick(0)));
+        Assert.False(await ClaimsOf(1).IsMissedAsync(Ada, "remind", Tick(0), Noon));
+
+    [Fact]
+    public async Task A_claim_that_was_stored_during_an_outage_fires_afterwards_and_only_once()
+    {
+        var claims = ClaimsOf(1);
+        Faults.NextWrites(WriteFault.AnswerLost);
+        time.Meanwhile = () => Task.FromResult(Faults.IsUnavailable = true);
+        await Assert.ThrowsAnyAsync<MultiDcException>(() => ClaimAsync(claims, 1, 0));
+
+        Faults.IsUnavailable = false;
+        Assert.True(await claims.IsMissedAsync(Ada, "remind", Tick(0), Noon));
+        Assert.True(await ClaimAsync(claims, 1, 0));
+        Assert.False(await claims.IsMissedAsync(Ada, "remind", Tick(0), Noon));
+        Assert.False(await ClaimAsync(claims, 1, 0));
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task A_claim_of_another_silo_is_read_again_because_that_silo_may_free_it(bool membershipChanges)
+    {
+        var observer = ClaimsOf(2);
+        Assert.True(await ClaimAsync(1, 0));
+        Assert.False(await ClaimAsync(observer, 2, 0));
+        Assert.False(observer.Ledger.NeedsCheck(Ada, "remind", Noon));
+
+        await ClaimsOf(1).ReportAsync(Ada, "remind", Tick(0), Address(1), TickFailure.Interrupted);
+        if (membershipChanges)
+        {
+            observer.Ledger.NoteMembershipChange();
+        }
+        else
+        {
+            time.Advance(TimeSpan.FromMinutes(3));
+        }
+
+        Assert.True(observer.Ledger.NeedsCheck(Ada, "remind", Noon));
+        Assert.True(await observer.IsMissedAsync(Ada, "remind", Tick(0), Noon));
+    }
+
+    [Fact]
+    public async Task A_claim_that_has_lasted_is_final_until_its_reminder_is_no_longer_read()
+    {
+        var observer = ClaimsOf(2);
+        Assert.True(await ClaimAsync(1, 0));
+        for (var reads = 0; reads < 2; reads++)
+        {
+            Assert.True(observer.Ledger.NeedsCheck(Ada, "remind", Noon));
+            Assert.False(await observer.IsMissedAsync(Ada, "remind", Tick(0), Noon));
+            time.Advance(TimeSpan.FromMinutes(3));
+        }
+
+        for (var refresh = 0; refresh < 5; refresh++)
+        {
+            observer.Ledger.Sweep();
+            Assert.False(observer.Ledger.NeedsCheck(Ada, "remind", Noon));
+        }
+
+        for (var refresh = 0; refresh < 3; refresh++)
+        {
+            observer.Ledger.Sweep();
+        }
+
+        Assert.True(observer.Ledger.NeedsCheck(Ada, "remind", Noon));
+    }
 
     [UnsafeAccessor(UnsafeAccessorKind.Constructor)]
     internal static extern OrleansMessageRejectionException Rejection(string message = "No connection");
@@ -135,8 +198,10 @@ public sealed class TickDeliveryTests : ProviderTests, IAsyncLifetime
         new(services, new MultiDcReminderTableOptions()), TimeSpan.FromSeconds(5), "default", Address(silo).Equals, time,
         services.GetRequiredService<ProviderMetrics>(), Log.Logger);
 
-    private Task<bool> ClaimAsync(int silo, int tick) =>
-        ClaimsOf(silo).TryClaimAsync(Ada, "remind", Tick(tick), Address(silo), CancellationToken.None);
+    private Task<bool> ClaimAsync(int silo, int tick) => ClaimAsync(ClaimsOf(silo), silo, tick);
+
+    private Task<bool> ClaimAsync(TickClaims claims, int silo, int tick) =>
+        claims.TryClaimAsync(Ada, "remind", Tick(tick), Address(silo), CancellationToken.None);
 
     // The last outcome repeats. Null is a success.
     private async Task<Exception?> FireAsync(int tick, params Exception?[] outcomes)

@@ -62,7 +62,7 @@ public sealed class ConnectedSiloTests : ProviderTests
         Assert.Distinct(all.SelectMany(static app => app.Received.Ticks));
 
         await others[1].Grain("ada").ForgetAsync();
-        Assert.Empty(await KeysAsync());
+        Assert.Equal(["default/ticks"], await KeysAsync());
     }
 
     [Fact]
