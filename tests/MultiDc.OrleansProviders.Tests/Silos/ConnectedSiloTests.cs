@@ -62,7 +62,8 @@ public sealed class ConnectedSiloTests : ProviderTests
         Assert.Distinct(all.SelectMany(static app => app.Received.Ticks));
 
         await others[1].Grain("ada").ForgetAsync();
-        Assert.All(await KeysAsync(), static key => Assert.StartsWith("default/running/", key));
+        var keys = await KeysAsync();
+        Assert.Equal(["default/ticks"], keys.Where(static key => !key.StartsWith("default/running/", StringComparison.Ordinal)));
     }
 
     [Fact]
