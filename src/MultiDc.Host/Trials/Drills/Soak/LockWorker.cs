@@ -1,5 +1,6 @@
 using MultiDc.Client;
 using MultiDc.Client.Locks;
+using MultiDc.Grains;
 using MultiDc.Trials.Drills.Checks;
 
 namespace MultiDc.Trials.Drills.Soak;
@@ -23,7 +24,7 @@ internal sealed class LockWorker(SoakClient soak, MultiDcLocks locks)
         }
 
         check.SeeTakeover(token, before);
-        var former = held.Guard with { Token = held.Token.Value - 1 };
+        var former = new Guard(held.Name, held.Token.Value - 1);
         var stale = await soak.Client.PutAsync(soak.Keyspace, Key, $"{former.Token}", former, DrillWorkload.Timeout, stop);
         check.SeeStaleWrite(former.Token, stale);
 
