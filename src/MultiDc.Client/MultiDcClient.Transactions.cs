@@ -13,7 +13,8 @@ internal sealed partial class MultiDcClient : IHasShardAccess
         KeyspaceDescriptor keyspace, BatchOperation batch, Deadline deadline, CancellationToken cancellationToken)
     {
         // An operator may just have turned transactions on.
-        if (!keyspace.HasTransactions && await RefreshInTimeAsync(deadline, cancellationToken).ConfigureAwait(false) is { } newest
+        if (!TransactionLimits.MayRun(keyspace, batch)
+            && await RefreshInTimeAsync(deadline, cancellationToken).ConfigureAwait(false) is { } newest
             && newest.TryGetKeyspace(keyspace.Name, out var found))
         {
             if (found.Group != keyspace.Group)

@@ -219,6 +219,11 @@ internal sealed partial class MultiDcClient(
             return Registers.WriteAsync(descriptor, operation, deadline, cancellationToken);
         }
 
+        if (operation.Guard is { Lock: not null })
+        {
+            return WriteUnderLockAsync(descriptor, operation, deadline, cancellationToken);
+        }
+
         var shard = RingSnapshot.ShardOf(descriptor, operation.Key.Span);
         if (operation is BatchOperation batch && HasKeyOfOtherShard(descriptor, batch, shard))
         {

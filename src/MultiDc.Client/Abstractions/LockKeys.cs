@@ -17,6 +17,9 @@ internal static class LockKeys
     public static byte[] Of(Guard guard) =>
         Encoding.UTF8.GetBytes(guard.Name.StartsWith(Semaphores, StringComparison.Ordinal) ? guard.Name : OfLock(guard.Name));
 
+    /// <summary>True if the key belongs to a lock or a semaphore.</summary>
+    public static bool IsKey(ReadOnlySpan<byte> key) => key.StartsWith("multidc.lock/"u8) || key.StartsWith("multidc.semaphore/"u8);
+
     private static string Tagged(string name)
     {
         var bytes = UnicodeText.ToBytes(name);

@@ -155,6 +155,7 @@ internal static class RequestLimits
     {
         size.AddField("key", step?.Key ?? default);
         size.AddText("guard's name", step?.Guard?.Name);
+        size.AddText("guard's lock", step?.Guard?.Lock);
         switch (step)
         {
             case PutOperation put:

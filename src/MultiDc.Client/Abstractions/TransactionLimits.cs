@@ -21,14 +21,22 @@ public static class TransactionLimits
     public const int MaxUnfinishedOfShard = 4096;
 
     /// <summary>
-    /// The batch as it is sent. Its key names the shard that decides: that of its lock or lease, else of a counter, else the lowest
-    /// written. The decider holds no key, so any number of batches can add to its counters at once.
+    /// The batch as it is sent. Its key names the shard that decides: the only one that has more than locks to check, else that of its
+    /// lock or lease, else of a counter, else the lowest written. The decider holds no key, so any number of batches can add to its
+    /// counters at once.
     /// </summary>
     internal static BatchOperation Address(KeyspaceDescriptor keyspace, BatchOperation batch) => batch with
     {
         SpansShards = true,
-        Key = batch.Guard is { } guard ? KeyThatDecides(keyspace, batch, LockKeys.Of(guard)) : KeyOfBestStep(keyspace, batch),
+        Key = FindKeyOfDecider(keyspace, batch),
     };
+
+    /// <summary>
+    /// True if the keyspace has transactions, or the batch needs other shards only to check locks. Such a batch changes one shard, so no
+    /// backup or snapshot can see half of it.
+    /// </summary>
+    internal static bool MayRun(KeyspaceDescriptor keyspace, BatchOperation batch) =>
+        keyspace.HasTransactions || OnlyChecksLocksElsewhere(keyspace, batch);
 
     /// <summary>
     /// Why the keyspace does not run a well-formed batch over several shards, after <see cref="Address"/>. Null if it does.
@@ -41,7 +49,7 @@ public static class TransactionLimits
         }
 
         var decider = keyspace.ShardOf(batch.Key.Span);
-        if (!keyspace.HasTransactions)
+        if (!MayRun(keyspace, batch))
         {
             var other = batch.Keys.FirstOrDefault(key => keyspace.ShardOf(key.Span) != decider);
             return $"the keys {ResultText.Of(batch.Key)} and {ResultText.Of(other)} are in different shards: "
@@ -60,6 +68,24 @@ public static class TransactionLimits
                     + $"but {ResultText.Of(batch.Key)} and {ResultText.Of(stray.Key)} are in different ones"
             : null;
     }
+
+    private static ReadOnlyMemory<byte> FindKeyOfDecider(KeyspaceDescriptor keyspace, BatchOperation batch)
+    {
+        if (OnlyChecksLocksElsewhere(keyspace, batch))
+        {
+            return KeysBesidesLocks(batch).First();
+        }
+
+        return batch.Guard is { } guard ? KeyThatDecides(keyspace, batch, LockKeys.Of(guard)) : KeyOfBestStep(keyspace, batch);
+    }
+
+    private static bool OnlyChecksLocksElsewhere(KeyspaceDescriptor keyspace, BatchOperation batch) =>
+        batch.If.Any(static condition => LockKeys.IsKey(condition.Key.Span))
+        && KeysBesidesLocks(batch).Select(key => keyspace.ShardOf(key.Span)).Distinct().Take(2).Count() == 1;
+
+    private static IEnumerable<ReadOnlyMemory<byte>> KeysBesidesLocks(BatchOperation batch) => batch.Then.Concat(batch.Else)
+        .Select(static step => step.Key)
+        .Concat(batch.If.Select(static condition => condition.Key).Where(static key => !LockKeys.IsKey(key.Span)));
 
     // The lock's shard decides if the batch has a key with its tag, so that the guard is checked with the decision.
     private static ReadOnlyMemory<byte> KeyThatDecides(KeyspaceDescriptor keyspace, BatchOperation batch, byte[] lockKey)

@@ -8,7 +8,7 @@ public sealed partial class MultiDcKeyspace
     /// <summary>
     /// Runs a function that reads and writes keys as if nothing else ran meanwhile, and returns its result. The function may run several
     /// times, see <see cref="MultiDcClientTransactionExtensions.TransactAsync{T}"/>. The handle's time limit is for all runs together. If
-    /// the function writes, the shards of all its keys check the handle's guard.
+    /// the function writes, the handle's guard is checked together with the commit.
     /// </summary>
     /// <exception cref="MultiDcRejectedException">Nothing has changed.</exception>
     /// <exception cref="MultiDcOutcomeUnknownException">All writes may have happened, or none. So it is not tried again.</exception>

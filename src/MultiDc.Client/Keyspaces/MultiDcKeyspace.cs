@@ -49,7 +49,7 @@ public sealed partial class MultiDcKeyspace
     /// <summary>Returns a handle that reads single keys at this level. Otherwise the session or the keyspace decides.</summary>
     public MultiDcKeyspace WithReadLevel(ReadLevel level) => new(Client, Name, settings with { Level = level });
 
-    /// <summary>Returns a handle whose writes are rejected when the fencing token is stale.</summary>
+    /// <summary>Returns a handle whose writes are rejected when the guard is outdated, for example because its lock is lost.</summary>
     public MultiDcKeyspace WithGuard(Guard guard) =>
         new(Client, Name, settings with { Guard = guard ?? throw new ArgumentNullException(nameof(guard)) });
 

@@ -9,7 +9,7 @@ namespace MultiDc.Client.Locks;
 /// </summary>
 /// <remarks>
 /// A process can be paused at any moment, even right after it has checked <see cref="Lost"/>, and lose the lock meanwhile. So write the
-/// data that the lock protects with the lock's own methods, such as <see cref="PutAsync"/> and <see cref="BatchAsync"/>.
+/// data that the lock protects with the lock's own methods, such as <see cref="PutAsync"/>, or with its <see cref="Guard"/>.
 /// </remarks>
 public sealed partial class DistributedLock : IHeldLock
 {
@@ -18,21 +18,21 @@ public sealed partial class DistributedLock : IHeldLock
     private readonly TimeProvider time;
     private readonly Func<DistributedLock, CancellationToken, Task<WriteResult>> release;
     private readonly Action<KeptLease> forget;
-    private readonly string guardName;
     private readonly Lock ending = new();
     private bool hasEnded;
     private bool isReleased;
 
     internal DistributedLock(
-        KeptLease lease, string name, string guardName, Revision token, TimeProvider time, Func<DistributedLock, CancellationToken, Task<WriteResult>> release, Action<KeptLease> forget)
+        KeptLease lease, string name, Guard guard, TimeProvider time,
+        Func<DistributedLock, CancellationToken, Task<WriteResult>> release, Action<KeptLease> forget)
     {
         this.forget = forget;
-        this.guardName = guardName;
         this.time = time;
         this.release = release;
         Lease = lease;
         Name = name;
-        Token = token;
+        Guard = guard;
+        Token = new(guard.Token);
         Lost = lost.Token;
         timer = Alarm.Suits(time) ? new Alarm(CheckDeadline) : Routing.Background.Begin(() => time.CreateTimer(
             static self => ((DistributedLock)self!).CheckDeadline(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan));
@@ -49,17 +49,13 @@ public sealed partial class DistributedLock : IHeldLock
     public Revision Token { get; }
 
     /// <summary>
-    /// The guard to write protected data with. As soon as another holder acquires the lock, the lock's shard rejects this guard as
-    /// <see cref="RejectionReason.FencingTokenStale"/>. That shard has all keys with the same <c>{tag}</c>. Other shards accept it until
-    /// the later holder has written there with its own guard, so prefer <see cref="BatchAsync"/>. Each place of a semaphore has a guard of
-    /// its own, so there are never more valid tokens than places.
+    /// The guard for writes of any key in the lock's keyspace. Such a write is applied only while this holder has the lock, and is
+    /// otherwise rejected as <see cref="RejectionReason.FencingTokenStale"/>. Keys with the lock's <c>{tag}</c> are faster to write,
+    /// because they are in the lock's shard.
     /// </summary>
-    public Guard Guard => new(guardName, Token.Value);
+    public Guard Guard { get; }
 
-    /// <summary>
-    /// A condition for batches in the lock's shard: this holder still holds the lock. Unlike a guard, it leaves no name behind in the
-    /// shard.
-    /// </summary>
+    /// <summary>A condition for batches: this holder still holds the lock.</summary>
     public Compare StillHeld => Compare.CreateRevision(Encoding.UTF8.GetBytes(Lease.Key), CompareRelation.Equal, Token);
 
     /// <summary>

@@ -10,12 +10,19 @@ namespace MultiDc.Client.Locks;
 /// <param name="token">The revision that wrote it.</param>
 internal sealed class Holding(string key, string owner, Revision token)
 {
+    public const int ConditionCount = 2;
+
     private readonly byte[] keyBytes = Encoding.UTF8.GetBytes(key);
     private readonly Compare[] held = [When.ModifiedAt(key, token), When.ValueEquals(key, owner)];
 
     public string Key => key;
 
+    public ReadOnlyMemory<byte> KeyBytes => keyBytes;
+
     public Revision Token => token;
+
+    /// <summary>The conditions that hold exactly as long as the holder has the lock.</summary>
+    public IReadOnlyList<Compare> Conditions => held;
 
     /// <summary>True if the entry of the key shows that the holder has the lock.</summary>
     public bool IsShownBy(KeyValueEntry? entry) => held.All(condition => condition.HoldsOf(entry));
@@ -36,7 +43,7 @@ internal sealed class Holding(string key, string owner, Revision token)
             if (!HashRange.PartitionOf(other.Span).SequenceEqual(tag))
             {
                 return $"the lock protects only keys with the tag {{{Encoding.UTF8.GetString(tag)}}}, "
-                    + $"and '{Encoding.UTF8.GetString(other.Span)}' does not have it";
+                    + $"and '{Encoding.UTF8.GetString(other.Span)}' does not have it. Write other keys with the lock's Guard";
             }
         }
 

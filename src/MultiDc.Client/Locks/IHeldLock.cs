@@ -4,7 +4,10 @@ using MultiDc.Grains;
 namespace MultiDc.Client.Locks;
 
 /// <summary>A lock, or a place of a semaphore, that this process has acquired. Disposing of it releases it.</summary>
-/// <remarks>A process can be paused and lose the lock at any moment. So write the data that it protects with these methods.</remarks>
+/// <remarks>
+/// A process can be paused and lose the lock at any moment. So write the data that it protects with these methods, or with
+/// <see cref="Guard"/>.
+/// </remarks>
 public interface IHeldLock : IAsyncDisposable
 {
     /// <inheritdoc cref="DistributedLock.Name"/>
@@ -12,6 +15,9 @@ public interface IHeldLock : IAsyncDisposable
 
     /// <inheritdoc cref="DistributedLock.Token"/>
     Revision Token { get; }
+
+    /// <inheritdoc cref="DistributedLock.Guard"/>
+    Guard Guard => throw new NotSupportedException($"{GetType().Name} does not implement {nameof(IHeldLock)}.{nameof(Guard)}.");
 
     /// <inheritdoc cref="DistributedLock.StillHeld"/>
     Compare StillHeld { get; }

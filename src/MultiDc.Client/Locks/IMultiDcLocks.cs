@@ -3,10 +3,6 @@ namespace MultiDc.Client.Locks;
 /// <summary>
 /// Locks and semaphores. A lock that is not held leaves nothing behind, so there can be one for each order. Safe for concurrent use.
 /// </summary>
-/// <remarks>
-/// These are the locks of <see cref="MultiDcLocks"/>, and the two exclude each other. But an acquisition here raises no guard. So protect
-/// data with the writes of <see cref="IHeldLock"/> or with <see cref="IHeldLock.StillHeld"/>, in all programs that use the name.
-/// </remarks>
 public interface IMultiDcLocks
 {
     /// <summary>Waits until this process has the lock.</summary>

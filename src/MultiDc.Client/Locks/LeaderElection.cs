@@ -145,9 +145,7 @@ public sealed class Leadership : IAsyncDisposable
     /// <inheritdoc cref="DistributedLock.Guard"/>
     public Guard Guard => held.Guard;
 
-    /// <summary>
-    /// A condition for batches in the election's shard: this process still leads. Unlike a guard, it leaves no name behind in the shard.
-    /// </summary>
+    /// <summary>A condition for batches: this process still leads.</summary>
     public Compare StillLeads => held.StillHeld;
 
     /// <summary>Cancelled when the leader resigns or loses its leadership, see <see cref="DistributedLock.Lost"/>.</summary>

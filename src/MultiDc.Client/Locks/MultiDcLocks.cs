@@ -15,7 +15,7 @@ public sealed record LockHolder(string Holder, Revision Token);
 /// </summary>
 /// <remarks>
 /// A lock is the key <c>multidc.lock/{name}</c>, bound to a lease. It is in the shard of <c>{name}</c>, or of the <c>{tag}</c> if the name
-/// contains one. Keep the data that it protects in the same shard. A semaphore has a key for each place, such as
+/// contains one. Guarded writes are fastest in that shard. A semaphore has a key for each place, such as
 /// <c>multidc.semaphore/{name}/0</c>, and one for the number of places. One conditional batch acquires a place, so the shard never gives a
 /// place to two holders.
 /// Waiting callers watch the key. When it is deleted, they try again after a random pause of up to 50 ms. They also try every few seconds,
@@ -67,7 +67,10 @@ public sealed class MultiDcLocks : IDisposable
     /// </summary>
     public static string SemaphoreKeyOf(string name) => LockKeys.OfSemaphore(name);
 
-    /// <summary>Returns the same locks for callers who need no guards. They end when this object is disposed of.</summary>
+    /// <summary>
+    /// Returns the same locks as <see cref="IMultiDcLocks"/>, whose acquisitions leave no guard's name in a shard. They end when this
+    /// object is disposed of.
+    /// </summary>
     /// <param name="options">The keyspace and the time to live. Null: the defaults.</param>
     public IMultiDcLocks WithoutGuards(LockOptions? options = null) => new LocksWithoutGuards(this, options ?? new());
 
@@ -106,8 +109,7 @@ public sealed class MultiDcLocks : IDisposable
 
     /// <summary>
     /// Waits until this process has a place of a semaphore. The shard never gives out more than <paramref name="places"/> places. Each
-    /// place is like a lock, with its own lease, token and guard. A write with the guard of a lost place is rejected as soon as another
-    /// process has that place.
+    /// place is like a lock, with its own lease, token and guard. A write with the guard of a lost place is rejected.
     /// </summary>
     /// <param name="keyspace">The keyspace.</param>
     /// <param name="name">
@@ -320,7 +322,8 @@ public sealed class MultiDcLocks : IDisposable
         var group = await GroupOfAsync(attempt.Client, contest.Keyspace, won.Place.Key, cancellationToken).ConfigureAwait(false);
         var holding = new Holding(won.Place.Key, attempt.Owner, won.Token);
         var kept = new KeptLease(attempt.Client, contest.Keyspace, group, holding, won.Lease, ttl) { ValidUntil = won.ValidUntil };
-        var held = new DistributedLock(kept, contest.Name, won.Place.GuardName, won.Token, time, ReleaseAsync, keeper.Forget);
+        var identity = new LockIdentity(contest.Keyspace, won.Place.Key, attempt.Owner, contest.RaisesGuard);
+        var held = new DistributedLock(kept, contest.Name, identity.ToGuard(won.Place.GuardName, won.Token), time, ReleaseAsync, keeper.Forget);
         keeper.Keep(kept);
         held.CheckDeadline();
         return held;

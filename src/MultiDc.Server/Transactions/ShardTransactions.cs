@@ -160,7 +160,7 @@ internal sealed class ShardTransactions
         }
 
         using var place = waiting.TryEnter(OperationLimits.BytesOf(batch));
-        if (setup.Calls.Keyspace is not { HasTransactions: true } keyspace)
+        if (setup.Calls.Keyspace is not { } keyspace || !TransactionLimits.MayRun(keyspace, batch))
         {
             return new Rejected(RejectionReason.NotReady, "this silo does not know yet that the keyspace has transactions");
         }

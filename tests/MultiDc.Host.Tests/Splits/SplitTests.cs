@@ -51,6 +51,13 @@ public sealed class SplitTests(SplitCluster shared) : IClassFixture<SplitCluster
         Assert.False(waiter.IsCompleted || rival.IsCompleted);
         Assert.IsAssignableFrom<Applied>(await held[1].PutAsync("{1}/guarded", "yes"));
         await Task.WhenAll(held[0].ReleaseAsync(), leader.ResignAsync(), waiter, rival).WaitAsync(Patience);
+        foreach (var key in Enumerable.Range(0, 4).Select(static number => $"guarded/{number}"))
+        {
+            Assert.IsType<Applied>(await App.PutAsync("busy", key, "present", held[1].Guard));
+            var late = await App.PutAsync("busy", key, "former", held[0].Guard);
+            Assert.Equal(RejectionReason.FencingTokenStale, Assert.IsType<Rejected>(late).Reason);
+        }
+
         Assert.True((await waiter).Token.Value > held[0].Token.Value);
         await shared.Cluster.WaitForReplicasAsync("children on all silos, and no parent", all =>
             all.Where(one => IsOf(one, children.Group)).DistinctBy(static one => one.Silo).Count() == 4

@@ -70,6 +70,12 @@ public sealed class AccessClusterTests(AccessCluster shared)
         await using (await plain.AcquireSemaphoreAsync("eu/exports", 2))
         {
             Assert.IsType<AppliedBatch>(await held.PutAsync("eu/{order-1}/shipped", "yes"));
+            for (var n = 0; n < 8; n++)
+            {
+                Assert.IsType<Applied>(await client.PutAsync(Keyspace, $"eu/guarded-{n}", "yes", held.Guard));
+            }
+
+            Assert.Equal(RejectionReason.AccessDenied, ReasonOf(await client.PutAsync(Keyspace, "us/guarded", "yes", held.Guard)));
             Assert.Null(await plain.TryAcquireAsync("eu/{order-1}", TimeSpan.FromMilliseconds(100)));
         }
 

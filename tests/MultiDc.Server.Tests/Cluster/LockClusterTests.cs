@@ -94,6 +94,26 @@ public sealed class LockClusterTests(SharedCluster shared)
     }
 
     [Fact]
+    public async Task A_guard_is_checked_against_its_lock_in_every_shard_of_a_keyspace_without_transactions()
+    {
+        using var locks = new MultiDcLocks(Cluster.Client, TimeProvider.System, Random.Shared.NextDouble);
+        var keyspace = (await Other.ListKeyspacesAsync())!.Single(static one => one.Name == "default");
+        Assert.True(keyspace is { HasTransactions: false, ShardCount: > 1 });
+        string[] keys = [.. Enumerable.Range(0, 16).Select(static n => $"fenced/{n}")];
+        var former = await locks.AcquireAsync("default", "fenced", TimeSpan.FromMinutes(1));
+        Assert.All(await PutAllAsync(former.Guard), static result => Assert.IsType<Applied>(result));
+        await former.DisposeAsync();
+
+        await using var present = await locks.WithoutGuards(new() { TimeToLive = TimeSpan.FromMinutes(1) }).AcquireAsync("fenced");
+        Assert.All(
+            await PutAllAsync(former.Guard),
+            static result => Assert.Equal(RejectionReason.FencingTokenStale, Assert.IsType<Rejected>(result).Reason));
+        Assert.All(await PutAllAsync(present.Guard), static result => Assert.IsType<Applied>(result));
+
+        Task<WriteResult[]> PutAllAsync(Guard guard) => Task.WhenAll(keys.Select(key => Other.PutAsync("default", key, "v", guard)));
+    }
+
+    [Fact]
     public async Task Whoever_wants_it_gets_it_in_the_end_and_only_one_at_a_time()
     {
         var (inside, most) = (0, 0);

@@ -1,23 +1,22 @@
 using System.Text;
+using System.Text.Json.Serialization;
 
 namespace MultiDc.Grains;
 
 /// <summary>
-/// A fencing token on a write. The shard remembers the greatest token that it has seen under the guard's name, in its log. It rejects
-/// writes with a smaller token as <see cref="RejectionReason.FencingTokenStale"/>. So a former lock holder that was paused cannot change
-/// anything after a later holder has written. Use tokens that grow from holder to holder, such as the create revision of the lock's key.
+/// Fences a write, which is rejected as <see cref="RejectionReason.FencingTokenStale"/> if the guard is outdated. The guard of a held lock
+/// is checked against the lock itself, so it protects all keys of the lock's keyspace. It can be serialized and used by another process.
 /// </summary>
 /// <remarks>
-/// Each shard remembers only its own tokens. If the later holder has not written to a shard yet, that shard still accepts writes of the
-/// earlier one. So give everything that one lock protects the same <c>{tag}</c> (see <see cref="Ring.HashRange.PartitionOf"/>), and set the
-/// guard on a new holder's first write. The shard remembers a token as soon as a write with it is in the log, even if the write is then
+/// A guard that you create with your own token is checked by each shard separately. A shard remembers the greatest token that it has seen
+/// under the name, and rejects smaller ones. It remembers a token as soon as a write with it is in the log, even if the write is then
 /// rejected for another reason. Shards never forget a guard by themselves, because its protection would end unnoticed. A shard remembers
 /// <see cref="MaxGuardsOfShard"/> names. It rejects further ones as <see cref="RejectionReason.LimitReached"/> until
 /// <see cref="ForgetGuardOperation"/> makes room.
 /// </remarks>
 /// <param name="Name">What is guarded, often the lock's name: 1 to <see cref="MaxNameBytes"/> bytes of UTF-8.</param>
 /// <param name="Token">The holder's token.</param>
-[GenerateSerializer, Immutable, Alias("MultiDc.Guard")]
+[GenerateSerializer, Immutable, OmitDefaultMemberValues, Alias("MultiDc.Guard")]
 public sealed record Guard([property: Id(0)] string Name, [property: Id(1)] ulong Token)
 {
     /// <summary>The maximum length of a name in bytes.</summary>
@@ -25,6 +24,13 @@ public sealed record Guard([property: Id(0)] string Name, [property: Id(1)] ulon
 
     /// <summary>The maximum number of names that a shard remembers. Part of the replicated contract.</summary>
     public const int MaxGuardsOfShard = 65_536;
+
+    /// <summary>Opaque text that identifies the lock and its holder. Null in a guard with your own token.</summary>
+    [Id(2), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Lock { get; init; }
+
+    /// <summary>Returns the name and the token.</summary>
+    public override string ToString() => $"{nameof(Guard)} {{ {nameof(Name)} = {Name}, {nameof(Token)} = {Token} }}";
 
     /// <summary>Says what is wrong with the guard, or null.</summary>
     public string? DescribeProblem() =>
