@@ -120,9 +120,9 @@ internal sealed class StateVersion
     private string Add(List<MemberSpec> members, Random random)
     {
         var kind = (MemberKind)random.Next(members == StateMembers ? 6 : 3);
-        var access = random.GetItems([MemberAccess.Property, MemberAccess.Property, MemberAccess.PublicField, MemberAccess.PrivateField], 1);
+        var access = random.Next(3) == 0 ? MemberAccess.Property : (MemberAccess)random.Next(3);
         lastKey++;
-        members.Insert(random.Next(members.Count + 1), new(lastKey, $"Member{lastKey}", kind, access[0], AnyValue(kind, random)));
+        members.Insert(random.Next(members.Count + 1), new(lastKey, $"Member{lastKey}", kind, access, AnyValue(kind, random)));
         return $"add Member{lastKey}";
     }
 

@@ -227,5 +227,6 @@ internal sealed class CompatibleJson
         return serializer;
     }
 
-    private readonly record struct Target(Type Type, JsonSerializerSettings Settings, EnumTranslation? Enums = null, object? Existing = null);
+    private readonly record struct Target(
+        Type Type, JsonSerializerSettings Settings, EnumTranslation? Enums = null, object? Existing = null);
 }

@@ -4,7 +4,8 @@ namespace MultiDc.OrleansProviders.GrainStorage.Serialization;
 /// Ends a write as soon as the state is known to exceed the limit, so that its cost does not grow with the excess. The message continues a
 /// sentence that begins with the state.
 /// </summary>
-internal sealed class StateTooLargeException(long bytes) : Exception($"has at least {bytes} bytes; at most {LargeState.MaxBytes} are allowed.")
+internal sealed class StateTooLargeException(long bytes)
+    : Exception($"has at least {bytes} bytes; at most {LargeState.MaxBytes} are allowed.")
 {
     public static void ThrowIfExceeded(long bytes)
     {

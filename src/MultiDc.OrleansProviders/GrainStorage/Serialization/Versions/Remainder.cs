@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using MultiDc.OrleansProviders.GrainStorage.Serialization.Checks;
 using MultiDc.OrleansProviders.GrainStorage.Serialization.Shapes;
 using MultiDc.OrleansProviders.OrleansInternals;
@@ -79,7 +80,8 @@ internal sealed class Remainder
             return (0, [new(shapes, state)]);
         }
 
-        return (OrleansTransactions.CommittedNumberOf(state), [.. OrleansTransactions.StatesOf(state).Select(one => new StateLayout(shapes, one))]);
+        var layouts = OrleansTransactions.StatesOf(state).Select(one => new StateLayout(shapes, one));
+        return (OrleansTransactions.CommittedNumberOf(state), [.. layouts]);
     }
 
     // Returns why that is not possible, if it is not.
@@ -91,7 +93,8 @@ internal sealed class Remainder
 
         // The application's code may drop an object on purpose, or read into one that is not part of the state.
         var mayDropObjects = Array.Exists(
-            parts, static one => one.Shape is { DeclaresConverter: true } or { HasCallback: true } or { Conversion: Conversion.Application });
+            parts,
+            static one => one.Shape is { DeclaresConverter: true } or { HasCallback: true } or { Conversion: Conversion.Application });
         var owners = read.Unknown.GroupBy(static one => one.Owner, static one => one.Member, ReferenceEqualityComparer.Instance);
         foreach (var alike in owners.GroupBy(one => KeyOf(one.Key!), static one => one.ToArray()))
         {
@@ -118,6 +121,6 @@ internal sealed class Remainder
     {
         public bool Equals(PartKey other) => Object == other.Object && Struct == other.Struct && Hash == other.Hash;
 
-        public override int GetHashCode() => System.Runtime.CompilerServices.RuntimeHelpers.GetHashCode(Object) ^ Hash.GetHashCode();
+        public override int GetHashCode() => RuntimeHelpers.GetHashCode(Object) ^ Hash.GetHashCode();
     }
 }

@@ -54,7 +54,8 @@ internal sealed class StateEnums(StateTypes types)
 
     private EnumTable DeclaredBy(Type type) => declared.GetOrAdd(
         type,
-        static (one, self) => new([.. self.EnumsOf(one).SelectMany(self.EntriesOf).OrderBy(static entry => entry.Type, StringComparer.Ordinal)]),
+        static (one, self) =>
+            new([.. self.EnumsOf(one).SelectMany(self.EntriesOf).OrderBy(static entry => entry.Type, StringComparer.Ordinal)]),
         this);
 
     // Those of .NET and Orleans keep their numbers.

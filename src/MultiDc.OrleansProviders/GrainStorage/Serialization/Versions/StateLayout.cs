@@ -19,7 +19,7 @@ internal sealed class StatePart(object value, TypeShape shape, long hash)
     public UnknownMember[] Unknown { get; set; } = [];
 }
 
-/// <summary>Where each object of a state was at one moment, and which unknown members it has. The grain changes the objects later.</summary>
+/// <summary>Where each object of a state was at one moment, and which unknown members it has. The grain changes it later.</summary>
 internal sealed class StateLayout
 {
     public StateLayout(TypeShapes shapes, object? state)
