@@ -170,15 +170,15 @@ public sealed class UnmarkedMemberTests : StoredStateTests
         public int CountPending() => pending.Count;
     }
 
+#pragma warning disable ORLEANS0004 // Limit has no [Id] on purpose.
     [GenerateSerializer]
+#pragma warning restore ORLEANS0004
     internal sealed class Account : AggregateRoot
     {
         [Id(0)]
         public int Balance { get; set; }
 
-#pragma warning disable ORLEANS0004 // It has no [Id] on purpose.
         public int Limit { get; private set; }
-#pragma warning restore ORLEANS0004
 
         public void Grant(int limit) => Limit = limit;
     }
