@@ -36,20 +36,27 @@ public sealed class SecondClusterTests : ProviderTests
     [Fact]
     public async Task Of_two_clusters_that_start_together_with_one_id_exactly_one_runs()
     {
-        // Neither looks for the other until both have stored their records.
-        var both = new TaskCompletionSource();
-        var stored = 0;
+        // Each silo looks for the other between its first and its second write. Both see the other as a candidate.
+        TaskCompletionSource stored = new(), looked = new();
+        var writes = 0;
         var faults = new ClientFaults
         {
             OnWrite = (_, _) => WriteFault.Custom(async send =>
             {
-                var result = await send();
-                if (Interlocked.Increment(ref stored) == 2)
+                var number = Interlocked.Increment(ref writes);
+                if (number == 4)
                 {
-                    both.SetResult();
+                    looked.SetResult();
                 }
 
-                await both.Task;
+                await (number > 2 ? looked.Task : Task.CompletedTask);
+                var result = await send();
+                if (number == 2)
+                {
+                    stored.SetResult();
+                }
+
+                await stored.Task;
                 return result;
             }),
         };

@@ -1,4 +1,5 @@
 using MultiDc.OrleansStreams.Tests.Formats;
+using MultiDc.OrleansStreams.Tests.Operations;
 
 namespace MultiDc.OrleansStreams.Tests.Clusters;
 

@@ -14,7 +14,8 @@ internal sealed class GrainOperator(GrainWorld world)
     private GlobalSettings Settings => world.Store.Settings;
 
     /// <summary>At its end, all clusters are open and all types are on.</summary>
-    public async Task RunAsync()
+    /// <param name="rollout">The operator leaves the last orders in place until it has ended.</param>
+    public async Task RunAsync(Task? rollout = null)
     {
         var plan = world.Plan;
         await world.Clock.SleepAsync(1, 5_000);
@@ -30,12 +31,11 @@ internal sealed class GrainOperator(GrainWorld world)
             }
 
             await world.Clock.SleepAsync(plan.IsCalm ? 1_000 : 1, 5_000);
-            if (turnedOff is not null && !Settings.IsOffByOperator(turnedOff))
-            {
-                world.Report("OrdersStay", $"the operator has turned '{turnedOff}' off, but it is {Settings.DescribeMode()}");
-            }
+            CheckLastOrder();
         }
 
+        await (rollout ?? Task.CompletedTask);
+        CheckLastOrder();
         while (Settings is not { Drained: [], OffByOperator: [] })
         {
             await (Settings.Drained is [] ? TurnOnAsync() : OpenAsync());
@@ -57,9 +57,18 @@ internal sealed class GrainOperator(GrainWorld world)
         return TryAsync("Opened", orders.OpenAsync(Settings.Drained[0], CancellationToken.None));
     }
 
+    private void CheckLastOrder()
+    {
+        if (turnedOff is not null && !Settings.IsOffByOperator(turnedOff))
+        {
+            world.Report("OrdersStay", $"the operator has turned '{turnedOff}' off, but global grains are {Settings.DescribeMode()}");
+        }
+    }
+
     private async Task TurnOffAsync()
     {
-        string[] types = world.Random.OneIn(2) ? [] : [world.Random.Pick(GrainWorld.Types)];
+        // While all types are off, the silos have nothing to switch.
+        string[] types = world.Random.OneIn(world.Plan.Rollout is null ? 2 : 8) ? [] : [world.Random.Pick(GrainWorld.Types)];
         turnedOff = await TryAsync("TurnedOff", orders.TurnOffAsync(types, default)) ? types.FirstOrDefault() : null;
     }
 

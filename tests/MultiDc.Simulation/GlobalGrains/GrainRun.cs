@@ -48,8 +48,8 @@ internal static class GrainRun
     private static Task DisturbAsync(GrainWorld world) => world.Plan switch
     {
         { Partition: { } partition } => new PartitionRun(world, partition).RunAsync(),
-        { Rollout: { } rollout } => Task.WhenAll(
-            new RolloutRun(world, rollout).RunAsync(), new GrainFaults(world).RunAsync(), new GrainOperator(world).RunAsync()),
+        { Rollout: { } rollout } =>
+            Task.WhenAll(new GrainFaults(world).RunAsync(), new GrainOperator(world).RunAsync(new RolloutRun(world, rollout).RunAsync())),
         { FollowsCallers: true, IsCalm: true } => Task.CompletedTask,
         _ => Task.WhenAll(new GrainFaults(world).RunAsync(), new GrainOperator(world).RunAsync()),
     };
