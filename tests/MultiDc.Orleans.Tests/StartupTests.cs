@@ -50,16 +50,14 @@ public sealed class StartupTests(SharedSystem system)
 
         // The silo renews its lease several times, and scans its records twice.
         await Task.Delay(TimeSpan.FromSeconds(12));
-        var ofSilo = spans.Where(static span => $"{span.GetTagItem("multidc.keyspace")}".StartsWith("idle", StringComparison.Ordinal));
-        Assert.True(!ofSilo.Any(), string.Join("\n\n", ofSilo.Select(static span => span.GetTagItem("stack")).Distinct()));
-
-        using (var trace = new Activity("test").Start())
-        {
-            await silo.Services.GetRequiredService<IMultiDcClient>().Keyspace("idle").ScanAsync("none/").ToListAsync();
-            Assert.Contains(spans, span => span.TraceId == trace.TraceId);
-        }
-
+        var whileIdle = spans.Where(static span => span.GetTagItem("multidc.keyspace") is string name && name.StartsWith("idle")).ToArray();
+        using var trace = new Activity("test").Start();
+        await silo.Services.GetRequiredService<IMultiDcClient>().Keyspace("idle").ScanAsync("none/").ToListAsync();
+        trace.Stop();
         await silo.StopAsync();
+
+        Assert.True(whileIdle is [], string.Join("\n\n", whileIdle.Select(static span => span.GetTagItem("stack")).Distinct()));
+        Assert.Contains(spans, span => span.TraceId == trace.TraceId);
     }
 
     [Fact]
