@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using MultiDc.Client.Values;
 
 namespace MultiDc.Client;
 
@@ -19,6 +20,26 @@ public static class MultiDcClientValueExtensions
         return Read(entry, client.ValueSerializer, json);
     }
 
+    /// <summary>Finds the stored members that the type does not know. Null if there are none, or if the format is not known.</summary>
+    internal static KeptMembers? FindKept<T>(KeyValueEntry entry, T value, IValueSerializer serializer, JsonTypeInfo<T>? json)
+    {
+        if (ShapeOf(serializer, json) is not { Kind: not JsonTypeInfoKind.None } shape)
+        {
+            return null;
+        }
+
+        var stored = json is null && serializer == JsonValueSerializer.Web ? StoredNames.Match(entry.Value, shape) : entry.Value;
+        return KeptMembers.Find(stored, value!, shape, () => Write(value, serializer, json));
+    }
+
+    /// <exception cref="ValueTooLargeException">The value is too large. Callers turn that into their usual rejection.</exception>
+    internal static ReadOnlyMemory<byte> Write<T>(T value, IValueSerializer serializer, JsonTypeInfo<T>? json, KeptMembers? kept)
+    {
+        var bytes = Write(value, serializer, json);
+        return kept is not null && ShapeOf(serializer, json) is { } shape ? kept.AddTo(bytes, value!, shape) : bytes;
+    }
+
+    /// <inheritdoc cref="Write{T}(T, IValueSerializer, JsonTypeInfo{T}, KeptMembers)"/>
     internal static ReadOnlyMemory<byte> Write<T>(T value, IValueSerializer serializer, JsonTypeInfo<T>? json)
     {
         if (value is null)
@@ -31,8 +52,8 @@ public static class MultiDcClientValueExtensions
             return serializer.Serialize(value);
         }
 
-        var bytes = JsonSerializer.SerializeToUtf8Bytes(value, json);
-        Values.RoundTrip.Require(value, () => JsonSerializer.Deserialize(bytes, json), json);
+        var bytes = LimitedJson.Write(value, json);
+        RoundTrip.Require(value, () => JsonSerializer.Deserialize(bytes, json), json);
         return bytes;
     }
 
@@ -50,4 +71,7 @@ public static class MultiDcClientValueExtensions
 
         return value ?? throw new ValueFormatException(entry.Key, typeof(T), "it is null", null);
     }
+
+    private static JsonTypeInfo? ShapeOf<T>(IValueSerializer serializer, JsonTypeInfo<T>? json) =>
+        json ?? (serializer as JsonValueSerializer)?.ShapeOf<T>();
 }

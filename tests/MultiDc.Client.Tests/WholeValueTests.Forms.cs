@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using System.Collections.ObjectModel;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
@@ -33,13 +34,20 @@ public sealed partial class WholeValueTests
     }
 
     [Fact]
-    public void A_comparer_is_omitted_if_it_would_not_help_or_could_not_be_read()
+    public void A_comparer_comes_back_or_the_put_is_refused()
     {
         Back(new Box<HashSet<string>>(new(Names, StringComparer.Ordinal)), """{"content":["Ada"]}""");
-        Back(new Box<IEnumerable<string>>(Names), """{"content":["Ada"]}""");
-        Back(new { Names }, """{"names":["Ada"]}""");
-        Back(new Strict(Names), """{"names":["Ada"]}""");
-        Back(new Extensible(Names), """{"names":["Ada"]}""");
+        Assert.True(Back(new Strict(Names)).Names.TryGetValue("ADA", out _));
+        Assert.True(Back(new { Names }).Names.TryGetValue("ADA", out _));
+        Assert.True(Back(new Extensible(Names)).Names.TryGetValue("ADA", out _));
+        Assert.True(Back(new Box<ReadOnlySet<string>>(new(Names))).Content.Contains("ADA"));
+
+        Refused(Names, "another comparer");
+        Refused(new List<HashSet<string>> { Names }, "[0] would come back with another comparer");
+        Refused(new Box<IEnumerable<string>>(Names), "Box.Content would come back with another comparer");
+        Refused(Names.ToDictionary(static name => name, Names.Comparer).Keys, "another comparer");
+        Refused(new BinaryData("a", "text/plain"), "MediaType");
+        Assert.Throws<ArgumentException>(() => new JsonValueSerializer(JsonSerializerOptions.Default).Serialize(new Strict(Names)));
     }
 
     [Fact]

@@ -81,7 +81,8 @@ public sealed class LockGuardTests : IDisposable
             Assert.Equal(RejectionReason.PreconditionFailed, ReasonOf(await Client.WriteAsync(Plain, set)));
             Assert.IsType<Applied>(await Client.WriteAsync(Plain, set with { Expected = Bytes("7x") }));
 
-            var unmet = Assert.IsType<AppliedBatch>(await Client.BatchAsync(Plain, [When.Absent(key)], [Do.Delete(key)], guard: held.Guard));
+            var unmet = Assert.IsType<AppliedBatch>(
+                await Client.BatchAsync(Plain, [When.Absent(key)], [Do.Delete(key)], guard: held.Guard));
             Assert.Equal((false, 0), (unmet.Succeeded, unmet.Results.Length));
         }
     }

@@ -37,6 +37,7 @@ public static class OperationLimits
     private static string? ProblemOfOne(WriteOperation operation) => KeyLimits.DescribeKeyProblem(operation.Key.Span) ?? operation switch
     {
         PutOperation put => KeyLimits.DescribeValueProblem(put.Value.Span),
+        Client.Values.OversizedPutOperation => Client.Values.ValueTooLargeException.Problem,
         CompareAndSetOperation set => KeyLimits.DescribeValueProblem(set.Value.Span) ?? KeyLimits.DescribeValueProblem(set.Expected.GetValueOrDefault().Span),
         AppendOperation append => KeyLimits.DescribeValueProblem(append.Value.Span),
         DeleteOperation or AddOperation or MaxOperation or ForgetGuardOperation or GrantLeaseOperation or KeepAliveOperation or RevokeLeaseOperation => null,
@@ -106,7 +107,8 @@ public static class OperationLimits
         { Guard: not null } => "set the guard on the batch, not on one of its operations",
         GetOperation or DeletePrefixOperation => KeyLimits.DescribeKeyProblem(step.Key.Span),
         FenceOperation fence => KeyLimits.DescribeKeyProblem(step.Key.Span) ?? new Guard(fence.Name, 0).DescribeProblem(),
-        PutOperation or DeleteOperation or AddOperation or AppendOperation or MaxOperation => ProblemOfOne(step),
+        PutOperation or DeleteOperation or AddOperation or AppendOperation or MaxOperation or Client.Values.OversizedPutOperation =>
+            ProblemOfOne(step),
         _ => $"{step?.GetType().Name ?? "null"} is not allowed in a batch",
     };
 

@@ -12,7 +12,8 @@ public sealed partial class MultiDcKeyspace
 
     /// <summary>
     /// Reads a value, changes it, and writes it if nobody else has written the key meanwhile. Otherwise it begins again after a random
-    /// pause. Only one attempt takes effect. The key keeps its time to live.
+    /// pause. Only one attempt takes effect. The key keeps its time to live, and the value keeps the stored members that
+    /// <typeparamref name="T"/> does not declare.
     /// </summary>
     /// <param name="key">The key.</param>
     /// <param name="update">
@@ -35,7 +36,15 @@ public sealed partial class MultiDcKeyspace
     public Task<T> UpdateAsync<T>(string key, Func<T?, T> update, TimeToLive? timeToLive, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(update);
-        return RetryAsync<T>(key, entry => update(ValueOf<T>(entry)), BytesOf, timeToLive, cancellationToken);
+        return RetryAsync(key, Change, timeToLive, cancellationToken);
+
+        (T Value, ReadOnlyMemory<byte> Bytes) Change(KeyValueEntry? entry)
+        {
+            var present = ValueOf<T>(entry);
+            var kept = entry is null ? null : MultiDcClientValueExtensions.FindKept(entry, present, Client.ValueSerializer, null);
+            var value = update(present);
+            return (value, BytesOf(key, value, kept));
+        }
     }
 
     /// <summary>Like <see cref="UpdateAsync{T}(string, Func{T, T}, CancellationToken)"/>, for a value that is plain text.</summary>
@@ -47,12 +56,17 @@ public sealed partial class MultiDcKeyspace
         string key, Func<string?, string> update, TimeToLive? timeToLive, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(update);
-        return RetryAsync<string>(
-            key, entry => update(entry?.ValueText()), static value => UnicodeText.ToBytes(value), timeToLive, cancellationToken);
+        return RetryAsync(key, Change, timeToLive, cancellationToken);
+
+        (string Value, ReadOnlyMemory<byte> Bytes) Change(KeyValueEntry? entry)
+        {
+            var value = update(entry?.ValueText());
+            return (value, UnicodeText.ToBytes(value));
+        }
     }
 
     private async Task<T> RetryAsync<T>(
-        string key, Func<KeyValueEntry?, T> update, Func<T, ReadOnlyMemory<byte>> serialize, TimeToLive? timeToLive,
+        string key, Func<KeyValueEntry?, (T Value, ReadOnlyMemory<byte> Bytes)> update, TimeToLive? timeToLive,
         CancellationToken cancellationToken)
     {
         var backoff = new Backoff(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(MaxPauseMilliseconds));
@@ -65,8 +79,8 @@ public sealed partial class MultiDcKeyspace
 
             // The function runs in the caller's context, because it may use the state of a grain. A stale read could only lose.
             var entry = await ReadAsync(key, ReadLevel.Linearizable, cancellationToken).ConfigureAwait(true);
-            var value = update(entry);
-            var put = Do.PutBytes(key, serialize(value), timeToLive?.Length);
+            var (value, bytes) = update(entry);
+            var put = Do.PutBytes(key, bytes, timeToLive?.Length);
             var step = put is PutOperation plain && entry is not null ? plain with { Lease = entry.Lease } : put;
             if (await TryWriteAsync(step, entry?.ModifyRevision, cancellationToken).ConfigureAwait(true) is not null)
             {

@@ -31,7 +31,7 @@ public sealed partial class MultiDcKeyspace
     /// <inheritdoc cref="PutAsync(string, string, TimeToLive?, CancellationToken)"/>
     /// <exception cref="ArgumentException">The value would not come back as it is. The message names the member.</exception>
     public Task<Revision> PutValueAsync<T>(string key, T value, TimeToLive? timeToLive, CancellationToken cancellationToken = default) =>
-        PutAsync(key, BytesOf(value), timeToLive, cancellationToken);
+        PutAsync(key, BytesOf(key, value, null), timeToLive, cancellationToken);
 
     /// <summary>
     /// Sets a key if its <see cref="KeyValueEntry.ModifyRevision"/> is the expected one. Null expects that the key is absent. Without a
@@ -64,7 +64,7 @@ public sealed partial class MultiDcKeyspace
     /// <inheritdoc cref="TryPutAsync(string, string, Revision?, CancellationToken)"/>
     public Task<Revision?> TryPutValueAsync<T>(
         string key, T value, Revision? expected, TimeToLive? timeToLive, CancellationToken cancellationToken = default) =>
-        TryPutAsync(key, BytesOf(value), expected, timeToLive, cancellationToken);
+        TryPutAsync(key, BytesOf(key, value, null), expected, timeToLive, cancellationToken);
 
     /// <summary>Deletes a key. It succeeds also if the key is absent.</summary>
     public Task DeleteAsync(string key, CancellationToken cancellationToken = default) => WriteAsync(Do.Delete(key), cancellationToken);

@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using System.Text;
+using MultiDc.Client.Values;
 using MultiDc.Grains;
 
 namespace MultiDc.Client;
@@ -98,7 +99,17 @@ public sealed partial class MultiDcKeyspace
     private T? ValueOf<T>(KeyValueEntry? entry) =>
         entry is null ? default : MultiDcClientValueExtensions.Read<T>(entry, Client.ValueSerializer, null);
 
-    private ReadOnlyMemory<byte> BytesOf<T>(T value) => MultiDcClientValueExtensions.Write(value, Client.ValueSerializer, null);
+    private ReadOnlyMemory<byte> BytesOf<T>(string key, T value, KeptMembers? kept)
+    {
+        try
+        {
+            return MultiDcClientValueExtensions.Write(value, Client.ValueSerializer, null, kept);
+        }
+        catch (ValueTooLargeException)
+        {
+            throw ValueTooLargeException.Rejection.ToException(Name, key);
+        }
+    }
 
     private sealed record Settings(TimeSpan? Timeout, ReadLevel? Level, Guard? Guard, TimeProvider Time);
 }

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization.Metadata;
+using MultiDc.Client.Values;
 using MultiDc.Grains;
 
 namespace MultiDc.Client.Locks;
@@ -26,8 +27,10 @@ public sealed partial class DistributedLock
         string key, T value, JsonTypeInfo<T>? json = null, TimeSpan? timeout = null, CancellationToken cancellationToken = default)
         where T : notnull
     {
-        var bytes = MultiDcClientValueExtensions.Write(value, Lease.Client.ValueSerializer, json);
-        return BatchAsync(null, [new PutOperation(UnicodeText.ToBytes(key), bytes)], timeout, cancellationToken);
+        var bytes = UnicodeText.ToBytes(key);
+        var put = new ValuePutOperation(
+            bytes, serializer => new PutOperation(bytes, MultiDcClientValueExtensions.Write(value, serializer, json)));
+        return BatchAsync(null, [ValuePutOperation.Serialize(put, Lease.Client)], timeout, cancellationToken);
     }
 
     /// <summary>Deletes a key with the lock's <c>{tag}</c>, if this holder still has the lock.</summary>
@@ -57,7 +60,7 @@ public sealed partial class DistributedLock
         CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(then);
-        var batch = (BatchOperation)Values.ValuePutOperation.Serialize(Lease.Holding.Protect(conditions, then), Lease.Client);
+        var batch = (BatchOperation)ValuePutOperation.Serialize(Lease.Holding.Protect(conditions, then), Lease.Client);
         if ((Expiring.ExpiringOperations.DescribeProblem(batch) ?? Lease.Holding.DescribeStranger(batch)) is { } problem)
         {
             return new Rejected(RejectionReason.InvalidArgument, problem);

@@ -18,21 +18,22 @@ public sealed partial class DistributedLock : IHeldLock
     private readonly TimeProvider time;
     private readonly Func<DistributedLock, CancellationToken, Task<WriteResult>> release;
     private readonly Action<KeptLease> forget;
+    private readonly string guardName;
     private readonly Lock ending = new();
     private bool hasEnded;
     private bool isReleased;
 
     internal DistributedLock(
-        KeptLease lease, string name, Guard guard, TimeProvider time,
+        KeptLease lease, string name, string guardName, Revision token, TimeProvider time,
         Func<DistributedLock, CancellationToken, Task<WriteResult>> release, Action<KeptLease> forget)
     {
         this.forget = forget;
+        this.guardName = guardName;
         this.time = time;
         this.release = release;
         Lease = lease;
         Name = name;
-        Guard = guard;
-        Token = new(guard.Token);
+        Token = token;
         Lost = lost.Token;
         timer = Alarm.Suits(time) ? new Alarm(CheckDeadline) : Routing.Background.Begin(() => time.CreateTimer(
             static self => ((DistributedLock)self!).CheckDeadline(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan));
@@ -53,7 +54,8 @@ public sealed partial class DistributedLock : IHeldLock
     /// otherwise rejected as <see cref="RejectionReason.FencingTokenStale"/>. Keys with the lock's <c>{tag}</c> are faster to write,
     /// because they are in the lock's shard.
     /// </summary>
-    public Guard Guard { get; }
+    public Guard Guard =>
+        new LockIdentity(Lease.Keyspace, Lease.Key, Lease.Holding.Owner, Lease.Holding.RaisesToken).ToGuard(guardName, Token);
 
     /// <summary>A condition for batches: this holder still holds the lock.</summary>
     public Compare StillHeld => Compare.CreateRevision(Encoding.UTF8.GetBytes(Lease.Key), CompareRelation.Equal, Token);

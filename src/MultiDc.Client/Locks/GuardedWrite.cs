@@ -97,7 +97,8 @@ internal sealed class GuardedWrite
         {
             if (!condition.HoldsOf(entry))
             {
-                return Protect([Compare.ModifyRevision(condition.Key, CompareRelation.Equal, entry?.ModifyRevision ?? default)], batch.Else);
+                var unchanged = Compare.ModifyRevision(condition.Key, CompareRelation.Equal, entry?.ModifyRevision ?? default);
+                return Protect([unchanged], batch.Else);
             }
         }
 
@@ -117,7 +118,10 @@ internal sealed class GuardedWrite
     {
         if (operation is CompareAndSetOperation)
         {
-            return new Rejected(RejectionReason.PreconditionFailed, "the key does not have the expected value") { Revision = failed.Revision };
+            return new Rejected(RejectionReason.PreconditionFailed, "the key does not have the expected value")
+            {
+                Revision = failed.Revision,
+            };
         }
 
         return ReadsLock ? failed with { Results = failed.Results[..^1] } : failed;

@@ -19,7 +19,12 @@ internal sealed class Holding(string key, string owner, Revision token)
 
     public ReadOnlyMemory<byte> KeyBytes => keyBytes;
 
+    public string Owner => owner;
+
     public Revision Token => token;
+
+    /// <inheritdoc cref="LockIdentity.RaisesToken"/>
+    public bool RaisesToken { get; init; }
 
     /// <summary>The conditions that hold exactly as long as the holder has the lock.</summary>
     public IReadOnlyList<Compare> Conditions => held;

@@ -320,10 +320,9 @@ public sealed class MultiDcLocks : IDisposable
         Contest contest, AcquireAttempt attempt, WonPlace won, TimeSpan ttl, CancellationToken cancellationToken)
     {
         var group = await GroupOfAsync(attempt.Client, contest.Keyspace, won.Place.Key, cancellationToken).ConfigureAwait(false);
-        var holding = new Holding(won.Place.Key, attempt.Owner, won.Token);
+        var holding = new Holding(won.Place.Key, attempt.Owner, won.Token) { RaisesToken = contest.RaisesGuard };
         var kept = new KeptLease(attempt.Client, contest.Keyspace, group, holding, won.Lease, ttl) { ValidUntil = won.ValidUntil };
-        var identity = new LockIdentity(contest.Keyspace, won.Place.Key, attempt.Owner, contest.RaisesGuard);
-        var held = new DistributedLock(kept, contest.Name, identity.ToGuard(won.Place.GuardName, won.Token), time, ReleaseAsync, keeper.Forget);
+        var held = new DistributedLock(kept, contest.Name, won.Place.GuardName, won.Token, time, ReleaseAsync, keeper.Forget);
         keeper.Keep(kept);
         held.CheckDeadline();
         return held;

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json.Serialization.Metadata;
 using MultiDc.Client.Transactions;
+using MultiDc.Client.Values;
 using MultiDc.Grains;
 
 namespace MultiDc.Client;
@@ -25,6 +26,10 @@ public sealed class MultiDcTransaction
     // Null: the key is asked for, and not read yet.
     private readonly Dictionary<string, KeyRead?> reads = [];
     private readonly Dictionary<string, PendingWrite> writes = [];
+
+    // The unknown members of the values that were read: by the object, and by the key of its last read.
+    private readonly Dictionary<object, KeptMembers?> keptOfValues = new(ReferenceEqualityComparer.Instance);
+    private readonly Dictionary<string, KeptMembers?> keptOfKeys = [];
     private Rejected? failure;
     private bool isEnded;
 
@@ -63,10 +68,23 @@ public sealed class MultiDcTransaction
     /// <param name="key">The key.</param>
     /// <param name="json">JSON metadata of the type, which can be source-generated. Null: use the client's serializer.</param>
     /// <exception cref="ValueFormatException">The value cannot be converted to this type.</exception>
-    public async Task<T?> GetValueAsync<T>(string key, JsonTypeInfo<T>? json = null) =>
-        EntryOf(key, await GetBytesAsync(key).ConfigureAwait(false)) is { } entry
-            ? MultiDcClientValueExtensions.Read(entry, serializer, json)
-            : default;
+    public async Task<T?> GetValueAsync<T>(string key, JsonTypeInfo<T>? json = null)
+    {
+        if (EntryOf(key, await GetBytesAsync(key).ConfigureAwait(false)) is not { } entry)
+        {
+            return default;
+        }
+
+        var value = MultiDcClientValueExtensions.Read(entry, serializer, json);
+        var kept = MultiDcClientValueExtensions.FindKept(entry, value, serializer, json);
+        lock (gate)
+        {
+            keptOfKeys[key] = kept;
+            keptOfValues[value!] = kept;
+        }
+
+        return value;
+    }
 
     /// <summary>Reads a counter. 0 if the key is absent.</summary>
     /// <exception cref="ValueFormatException">The value is not a number.</exception>
@@ -84,20 +102,47 @@ public sealed class MultiDcTransaction
     /// <summary>Sets a key to text. Without a time to live the key becomes permanent, even if it had one.</summary>
     public void Put(string key, string value, TimeSpan? timeToLive = null) => PutBytes(key, UnicodeText.ToBytes(value), timeToLive);
 
-    /// <summary>Sets a key to a value of a .NET type.</summary>
+    /// <summary>
+    /// Sets a key to a value of a .NET type. If the transaction has read the object or the key with <see cref="GetValueAsync"/>, the value
+    /// keeps the stored members that its type does not declare.
+    /// </summary>
     /// <param name="key">The key.</param>
     /// <param name="value">The new value.</param>
     /// <param name="timeToLive">The time after which the key is deleted. Null: never, even if it had one.</param>
     /// <param name="json">JSON metadata of the type, which can be source-generated. Null: use the client's serializer.</param>
     /// <exception cref="ArgumentException">The value would not come back as it is. The message names the member.</exception>
-    public void PutValue<T>(string key, T value, TimeSpan? timeToLive = null, JsonTypeInfo<T>? json = null) =>
-        PutBytes(key, MultiDcClientValueExtensions.Write(value, serializer, json), timeToLive);
+    public void PutValue<T>(string key, T value, TimeSpan? timeToLive = null, JsonTypeInfo<T>? json = null)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        KeptMembers? kept;
+        lock (gate)
+        {
+            kept = value is not null && keptOfValues.TryGetValue(value, out var own) ? own : keptOfKeys.GetValueOrDefault(key);
+        }
+
+        try
+        {
+            PutBytes(key, MultiDcClientValueExtensions.Write(value, serializer, json, kept), timeToLive);
+        }
+        catch (ValueTooLargeException)
+        {
+            lock (gate)
+            {
+                failure ??= ValueTooLargeException.Rejection;
+                RequireOpen();
+            }
+        }
+    }
 
     /// <summary>Deletes a key, if it exists.</summary>
     public void Delete(string key)
     {
         var delete = Do.Delete(key);
         Write(delete.Key, _ => new(delete.Key, delete, null, null));
+        lock (gate)
+        {
+            keptOfKeys.Remove(key);
+        }
     }
 
     /// <summary>

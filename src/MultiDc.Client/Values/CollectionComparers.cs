@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using System.Collections.ObjectModel;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 
@@ -10,10 +11,16 @@ internal static class CollectionComparers
     private const BindingFlags Unwrapped = BindingFlags.DoNotWrapExceptions;
 
     private static readonly ConditionalWeakTable<Type, Source?> Sources = [];
+    private static readonly ConditionalWeakTable<Type, PropertyInfo?> Wrappers = [];
 
     /// <summary>Returns the comparer, or null if the collection has none or behaves as it would by default.</summary>
     public static object? Of(object? collection)
     {
+        if ((WrappedBy(collection) ?? DictionaryOfKeys(collection)) is { } wrapped)
+        {
+            return Of(wrapped);
+        }
+
         if (collection is null || Sources.GetValue(collection.GetType(), FindSource) is not { } source)
         {
             return null;
@@ -24,6 +31,10 @@ internal static class CollectionComparers
         return isOrdinalEquality || source.Default.Equals(comparer) ? null : comparer;
     }
 
+    /// <summary>Returns the collection behind one of .NET's read-only wrappers. Null for any other object.</summary>
+    public static object? WrappedBy(object? wrapper) =>
+        wrapper is null ? null : Wrappers.GetValue(wrapper.GetType(), FindWrapped)?.GetValue(wrapper);
+
     /// <summary>Returns true if the comparers match. Custom comparers rarely implement equality, so only their types count.</summary>
     public static bool AreAlike(object? one, object? other) =>
         one is StringComparer ? one.Equals(other) : one?.GetType() == other?.GetType();
@@ -32,6 +43,11 @@ internal static class CollectionComparers
     public static object? CopyWith(object collection, object comparer)
     {
         var type = collection.GetType();
+        if (WrappedBy(collection) is { } wrapped)
+        {
+            return CopyWith(wrapped, comparer) is { } copy ? Activator.CreateInstance(type, copy) : null;
+        }
+
         if (type.GetConstructors().FirstOrDefault(one => Accepts(one, collection, comparer)) is { } constructor)
         {
             return constructor.Invoke(Unwrapped, null, [collection, comparer], null);
@@ -59,6 +75,19 @@ internal static class CollectionComparers
     {
         var parameters = method.GetParameters();
         return parameters.Length == arguments.Length && parameters.All(one => one.ParameterType.IsInstanceOfType(arguments[one.Position]));
+    }
+
+    // A view of keys looks them up in its dictionary, which is its only field.
+    private static object? DictionaryOfKeys(object? keys) =>
+        keys is not null && Members.IsGeneric(keys.GetType(), typeof(Dictionary<,>.KeyCollection))
+            ? Members.Of(keys.GetType())[0].Field.GetValue(keys)
+            : null;
+
+    private static PropertyInfo? FindWrapped(Type type)
+    {
+        var isWrapper = Members.IsGeneric(type, typeof(ReadOnlyCollection<>)) || Members.IsGeneric(type, typeof(ReadOnlySet<>))
+            || Members.IsGeneric(type, typeof(ReadOnlyDictionary<,>));
+        return isWrapper ? Array.Find(type.GetProperties(Members.Declared), static one => one.GetMethod!.IsFamily) : null;
     }
 
     private static Source? FindSource(Type type)

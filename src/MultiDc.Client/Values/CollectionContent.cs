@@ -77,7 +77,7 @@ internal static class CollectionContent
             _ => false,
         };
 
-    private static bool IsTool(Member member, object? value) => value is null || Members.IsHelper(value)
+    private static bool IsTool(Member member, object? value) => value is null || Members.IsLock(value)
         ? !member.IsPublic
         : value.GetType() == typeof(object) || Implements(value, typeof(IComparer<>)) || Implements(value, typeof(IEqualityComparer<>));
 }

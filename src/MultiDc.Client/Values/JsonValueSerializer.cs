@@ -8,14 +8,16 @@ namespace MultiDc.Client;
 /// <param name="options">The options, which can be those of a source-generated <c>JsonSerializerContext</c>.</param>
 public sealed class JsonValueSerializer(JsonSerializerOptions options) : IValueSerializer
 {
+    private JsonSerializerOptions? writing;
+
     /// <summary>
     /// JSON as ASP.NET Core writes and reads it (<see cref="JsonSerializerDefaults.Web"/>): names are written in camelCase, and read in any
-    /// case. In addition, it stores public fields, and restores properties that have no public setter.
+    /// case. In addition, it stores fields and comparers, and restores properties that have no public setter.
     /// </summary>
     public static JsonValueSerializer Web { get; } = new(WholeValues.Options);
 
     /// <inheritdoc/>
-    /// <exception cref="ArgumentException">The value would not come back as it is. The message names the member.</exception>
+    /// <exception cref="ArgumentException">The value would not come back as it is, or is too large.</exception>
     public ReadOnlyMemory<byte> Serialize<T>(T value)
     {
         if (this == Web)
@@ -23,8 +25,9 @@ public sealed class JsonValueSerializer(JsonSerializerOptions options) : IValueS
             return ValueForms.Write(value);
         }
 
-        var bytes = JsonSerializer.SerializeToUtf8Bytes(value, options);
-        RoundTrip.Require(value, () => Deserialize<T>(bytes), (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T)));
+        var json = (JsonTypeInfo<T>)ShapeOf<T>();
+        var bytes = LimitedJson.Write(value, json);
+        RoundTrip.Require(value, () => Deserialize<T>(bytes), json);
         return bytes;
     }
 
@@ -41,4 +44,10 @@ public sealed class JsonValueSerializer(JsonSerializerOptions options) : IValueS
             return JsonSerializer.Deserialize<T>(bytes.Span, WholeValues.ReadingWith(options));
         }
     }
+
+    /// <summary>The metadata that names the members which a read restores.</summary>
+    internal JsonTypeInfo ShapeOf<T>() =>
+        this == Web ? WholeValues.ShapeOf<T>() : LazyInitializer.EnsureInitialized(ref writing, LimitText).GetTypeInfo(typeof(T));
+
+    private JsonSerializerOptions LimitText() => LimitedJson.WithLimitedText(options);
 }

@@ -1,6 +1,4 @@
 using System.Collections;
-using System.Runtime.CompilerServices;
-using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
 namespace MultiDc.Client.Values;
@@ -12,6 +10,9 @@ namespace MultiDc.Client.Values;
 /// </summary>
 internal static class MemberAnnotations
 {
+    private const string ComparerSuffix = "@comparer";
+    private const string MediaTypeSuffix = "@mediaType";
+
     // Stands for the comparer that the member has in a new object.
     private const string Initial = "Initial";
 
@@ -29,21 +30,16 @@ internal static class MemberAnnotations
 
     public static void AddTo(JsonTypeInfo type)
     {
-        if (!AllowsUnknownProperties(type))
-        {
-            return;
-        }
-
         foreach (var member in type.Properties.Where(MayHaveComparer).ToList())
         {
-            var annotation = Add(type, $"{member.Name}@comparer");
+            var annotation = Add(type, member.Name + ComparerSuffix);
             annotation.Get = owner => FindName(type, member, owner);
             annotation.Set = (owner, name) => Restore(type, member, owner, (string?)name);
         }
 
         foreach (var member in type.Properties.Where(MayHaveMediaType).ToList())
         {
-            var annotation = Add(type, $"{member.Name}@mediaType");
+            var annotation = Add(type, member.Name + MediaTypeSuffix);
             annotation.Get = owner => ((BinaryData?)member.Get!(owner))?.MediaType;
             annotation.Set = (owner, name) =>
             {
@@ -52,6 +48,12 @@ internal static class MemberAnnotations
             };
         }
     }
+
+    /// <summary>The name of the member that an annotation belongs to. Any other name is returned as it is.</summary>
+    public static string MemberOf(string name) =>
+        name.EndsWith(ComparerSuffix, StringComparison.Ordinal) || name.EndsWith(MediaTypeSuffix, StringComparison.Ordinal)
+            ? name[..name.LastIndexOf('@')]
+            : name;
 
     private static JsonPropertyInfo Add(JsonTypeInfo type, string name)
     {
@@ -64,12 +66,6 @@ internal static class MemberAnnotations
 
     private static bool MayHaveMediaType(JsonPropertyInfo member) =>
         member is { Get: not null, Set: not null, CustomConverter: null } && member.PropertyType == typeof(BinaryData);
-
-    // An anonymous object is read as some other type, which may be a dictionary.
-    private static bool AllowsUnknownProperties(JsonTypeInfo type) =>
-        type.UnmappedMemberHandling != JsonUnmappedMemberHandling.Disallow
-        && !type.Properties.Any(static property => property.IsExtensionData)
-        && !type.Type.IsDefined(typeof(CompilerGeneratedAttribute), false);
 
     private static bool MayHaveComparer(JsonPropertyInfo member) =>
         member is { Get: not null, Set: not null, CustomConverter: null, PropertyType.IsGenericType: true }
@@ -93,7 +89,8 @@ internal static class MemberAnnotations
     private static void Restore(JsonTypeInfo type, JsonPropertyInfo member, object owner, string? name)
     {
         var comparer = name == Initial ? FindInitial(type, member) : Named.GetValueOrDefault(name ?? "");
-        if (comparer is not null && member.Get!(owner) is { } read && CollectionComparers.CopyWith(read, comparer) is { } copy)
+        if (comparer is not null && member.Get!(owner) is { } read && !CollectionComparers.AreAlike(comparer, CollectionComparers.Of(read))
+            && CollectionComparers.CopyWith(read, comparer) is { } copy)
         {
             member.Set!(owner, copy);
             Restored++;

@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
@@ -15,18 +16,17 @@ internal sealed class RoundTrip(JsonSerializerOptions options)
     private const string Changed = " would come back with another value";
     private const string OnlyElements = ", because JSON stores only the elements of a collection";
     private const string LoneSurrogate = " contains half of a surrogate pair, which UTF-8 cannot represent";
+    private const string OtherComparer = " would come back with another comparer";
+    private const string Unsubscribed = " would lose the subscription of its owner";
+    private const string Separated = " is shared with another member, and would come back as a separate copy";
 
     private readonly HashSet<object> entered = new(ReferenceEqualityComparer.Instance);
 
     // Maps an object to the copy that it matches, so that an object with many references to it is compared only once.
     private readonly Dictionary<object, object> matched = new(ReferenceEqualityComparer.Instance);
 
-    private int lostDetails;
-    private int memoryDepth;
-
-    /// <returns>The number of comparers and media types that do not come back.</returns>
     /// <exception cref="ArgumentException">The value does not come back as it is.</exception>
-    public static int Require<T>(T value, Func<T?> readBack, JsonTypeInfo<T> json)
+    public static void Require<T>(T value, Func<T?> readBack, JsonTypeInfo<T> json)
     {
         var trip = new RoundTrip(json.Options);
         string? loss;
@@ -48,15 +48,23 @@ internal sealed class RoundTrip(JsonSerializerOptions options)
 
         if (loss is not null)
         {
-            var remedy = loss.EndsWith(OnlyElements, StringComparison.Ordinal)
-                ? "Put it beside the elements into a class that is not a collection"
-                : "Give JSON a way to restore it, such as [JsonInclude] or [JsonDerivedType]";
             throw new ArgumentException(
-                $"{NameOf(typeof(T))}{loss}. {remedy}, or mark it [JsonIgnore] if it need not be stored", nameof(value));
+                $"{NameOf(typeof(T))}{loss}. {RemedyFor(loss)}, or mark it [JsonIgnore] if it need not be stored", nameof(value));
         }
-
-        return trip.lostDetails;
     }
+
+    /// <summary>True if the refusal is about an object that would come back as two.</summary>
+    public static bool IsOfSharing(ArgumentException refusal) => refusal.Message.Contains(Separated, StringComparison.Ordinal);
+
+    private static string RemedyFor(string loss) => loss switch
+    {
+        _ when loss.Contains(OtherComparer, StringComparison.Ordinal) =>
+            "Keep the collection in a member of a set or dictionary type, with a StringComparer or the comparer of its initializer",
+        _ when loss.Contains(Unsubscribed, StringComparison.Ordinal) => "Subscribe in the member's setter",
+        _ when loss.Contains(Separated, StringComparison.Ordinal) => "Compute it from the other member in a getter, store a copy",
+        _ when loss.EndsWith(OnlyElements, StringComparison.Ordinal) => "Put it beside the elements into a class that is not a collection",
+        _ => "Give JSON a way to restore it, such as [JsonInclude] or [JsonDerivedType]",
+    };
 
     private string? FindLoss<T>(T value, Func<T?> readBack, JsonTypeInfo<T> json)
     {
@@ -88,7 +96,6 @@ internal sealed class RoundTrip(JsonSerializerOptions options)
         // Properties that remember their result have run for the value, but not yet for the copy.
         JsonSerializer.Serialize(Stream.Null, copy!, json);
         matched.Clear();
-        lostDetails = 0;
         return FindLoss(value, copy);
     }
 
@@ -119,10 +126,10 @@ internal sealed class RoundTrip(JsonSerializerOptions options)
         var type = put.GetType();
         if (back is JsonElement element && put is not JsonElement)
         {
-            // The member is declared as object. Its reader must name the type.
+            // The member is declared as object. Its reader must name the type, and gets an object of its own.
             try
             {
-                return FindLoss(put, element.Deserialize(WholeValues.ReadingWith(options).GetTypeInfo(type)));
+                return new RoundTrip(options).FindLoss(put, element.Deserialize(WholeValues.ReadingWith(options).GetTypeInfo(type)));
             }
             catch (NotSupportedException) when (put is IEnumerable collection && FindExtra(collection) is { } loss)
             {
@@ -135,9 +142,14 @@ internal sealed class RoundTrip(JsonSerializerOptions options)
             return text.Equals(back) ? null : FindLossOfText(text, back);
         }
 
+        if (put is char letter && char.IsSurrogate(letter) && !put.Equals(back))
+        {
+            return LoneSurrogate;
+        }
+
         if (put is BinaryData data && data.MediaType != (back as BinaryData)?.MediaType)
         {
-            lostDetails++;
+            return ".MediaType would be lost";
         }
 
         // Converters are trusted, because they may round on purpose. Those of Orleans, however, damage a key that is not valid UTF-8.
@@ -146,11 +158,22 @@ internal sealed class RoundTrip(JsonSerializerOptions options)
             return Changed;
         }
 
-        if (type.IsPrimitive || type.IsEnum || IsConverted(type))
+        // Reflection objects are unique, so this is another one.
+        if (put is MemberInfo)
         {
-            return put.Equals(back) || (type.IsInstanceOfType(back) && JsonOf(put, type) is { } json && json == JsonOf(back, type))
-                ? null
-                : Changed;
+            return Changed;
+        }
+
+        if (type.IsPrimitive || type.IsEnum || (put is not Delegate && IsConverted(type)))
+        {
+            // The application's Equals may recurse without a limit, as that of a record does.
+            var isEqual = (type.IsEnum || Members.IsOfFramework(type)) && put.Equals(back);
+            return isEqual || (type.IsInstanceOfType(back) && JsonOf(put, type) is { } json && json == JsonOf(back, type)) ? null : Changed;
+        }
+
+        if (matched.TryGetValue(put, out var firstCopy) && firstCopy != back && Members.IsMutable(put))
+        {
+            return Separated;
         }
 
         RuntimeHelpers.EnsureSufficientExecutionStack();
@@ -164,6 +187,7 @@ internal sealed class RoundTrip(JsonSerializerOptions options)
             var loss = put is IEnumerable elements && back is IEnumerable copies ? FindLossOfCollection(elements, copies)
                 : type != back.GetType() ? $" is a {NameOf(type)}, and would come back as a {NameOf(back.GetType())}"
                 : FindLossOfObject(put, back);
+            loss ??= FindLostSubscription(put, back);
             if (loss is null && !type.IsValueType)
             {
                 matched[put] = back;
@@ -177,19 +201,33 @@ internal sealed class RoundTrip(JsonSerializerOptions options)
         }
     }
 
-    private string? FindLossOfText(string put, object back)
+    // Subscribers outside the value belong to the running process. But an object may also listen to its own members.
+    private string? FindLostSubscription(object put, object back)
     {
-        if (!Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(put)).Equals(back))
+        foreach (var field in Members.EventsOf(put.GetType()))
         {
-            return Changed;
+            var copies = field.DeclaringType!.IsInstanceOfType(back) ? CallsOf(field, back) : [];
+            if (CallsOf(field, put).Any(call => entered.Contains(call.Target!) && !copies.Any(copy => copy.Method == call.Method)))
+            {
+                return $".{field.Name}{Unsubscribed}";
+            }
         }
 
-        // Inside a Memory<T>, the replacement character is accepted, so that an end user's text does not fail the put.
-        return memoryDepth > 0 ? null : LoneSurrogate;
+        return null;
+
+        static Delegate[] CallsOf(FieldInfo field, object owner) => ((Delegate?)field.GetValue(owner))?.GetInvocationList() ?? [];
     }
+
+    private static string FindLossOfText(string put, object back) =>
+        Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(put)).Equals(back) ? LoneSurrogate : Changed;
 
     private string? FindLossOfObject(object put, object back)
     {
+        if (put is Delegate function)
+        {
+            return FindLossOfDelegate(function, (Delegate)back);
+        }
+
         var type = put.GetType();
         if (!Members.IsOfFramework(type) || put is ITuple || Members.IsGeneric(type, typeof(KeyValuePair<,>)))
         {
@@ -206,14 +244,26 @@ internal sealed class RoundTrip(JsonSerializerOptions options)
         if (Members.IsGeneric(type, typeof(Memory<>)) || Members.IsGeneric(type, typeof(ReadOnlyMemory<>)))
         {
             var toArray = type.GetMethod(nameof(Memory<>.ToArray))!;
-            memoryDepth++;
-            var loss = FindLoss(toArray.Invoke(put, null), toArray.Invoke(back, null));
-            memoryDepth--;
-            return loss;
+            return FindLoss(toArray.Invoke(put, null), toArray.Invoke(back, null));
+        }
+
+        // A result that exists counts. Otherwise the fields show whether both would compute the same.
+        if (Members.IsGeneric(type, typeof(Lazy<>)) && type.GetProperty(nameof(Lazy<>.IsValueCreated))!.GetValue(put) is true)
+        {
+            var result = type.GetProperty(nameof(Lazy<>.Value))!;
+            return FindLoss(result.GetValue(put), result.GetValue(back));
         }
 
         // The fields of other types of .NET mean nothing to the programmer.
         return put.Equals(back) || FindLossOfMembers(put, back, Members.Of(type)) is null ? null : Changed;
+    }
+
+    private string? FindLossOfDelegate(Delegate put, Delegate back)
+    {
+        var (calls, copies) = (put.GetInvocationList(), back.GetInvocationList());
+        var isSame = calls.Length == copies.Length && calls.Zip(copies).All(pair =>
+            pair.First.Method == pair.Second.Method && FindLoss(pair.First.Target, pair.Second.Target) is null);
+        return isSame ? null : Changed;
     }
 
     private string? FindLossOfMembers(object put, object back, IEnumerable<Member> members)
@@ -221,7 +271,7 @@ internal sealed class RoundTrip(JsonSerializerOptions options)
         foreach (var member in members)
         {
             var value = member.Field.GetValue(put);
-            if ((member.IsPublic || !Members.IsHelper(value)) && FindLoss(value, member.Field.GetValue(back)) is { } loss)
+            if ((member.IsPublic || !Members.IsLock(value)) && FindLoss(value, member.Field.GetValue(back)) is { } loss)
             {
                 return $".{member.Name}{loss}";
             }
@@ -239,9 +289,10 @@ internal sealed class RoundTrip(JsonSerializerOptions options)
             loss = FindLossOfElements(Sorted(elements), Sorted(copies));
         }
 
-        if (loss is null && !CollectionComparers.AreAlike(CollectionComparers.Of(put), CollectionComparers.Of(back)))
+        loss ??= FindLossOfComparer(CollectionComparers.Of(put), CollectionComparers.Of(back));
+        if (loss is null && CollectionComparers.WrappedBy(put) is { } wrapped)
         {
-            lostDetails++;
+            loss = FindLoss(wrapped, CollectionComparers.WrappedBy(back) ?? back);
         }
 
         if (loss is not null || put.GetType() != back.GetType())
@@ -252,6 +303,9 @@ internal sealed class RoundTrip(JsonSerializerOptions options)
         loss = FindLossOfMembers(put, back, CollectionContent.ExtraMembers(put).Union(CollectionContent.ExtraMembers(back)));
         return loss is null || loss.EndsWith(OnlyElements, StringComparison.Ordinal) ? loss : loss + OnlyElements;
     }
+
+    private string? FindLossOfComparer(object? put, object? back) =>
+        CollectionComparers.AreAlike(put, back) && (put is null or StringComparer || FindLoss(put, back) is null) ? null : OtherComparer;
 
     private static string? FindExtra(IEnumerable collection) =>
         CollectionContent.FindExtra(collection) is { } name ? $".{name} would be lost{OnlyElements}" : null;

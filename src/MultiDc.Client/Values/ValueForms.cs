@@ -1,64 +1,74 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using System.Runtime.ExceptionServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
 namespace MultiDc.Client.Values;
 
-/// <summary>
-/// Chooses the JSON that the default serializer stores. It departs from ordinary JSON only if the value would not come back otherwise.
-/// </summary>
+/// <summary>Chooses the JSON that the default serializer stores: the first form from which the value comes back as it is.</summary>
 internal static class ValueForms
 {
-    private static readonly JsonSerializerOptions WithoutUnsetMembers = new(WholeValues.WithAnnotations)
-    {
-        TypeInfoResolver = WholeValues.WithAnnotations.TypeInfoResolver!.WithAddedModifier(OmitUnsetMembers),
-    };
+    private static readonly JsonSerializerOptions[] Forms =
+    [
+        WholeValues.WithFields,
+        WithoutUnsetMembers(WholeValues.WithFields),
+        WithoutUnsetMembers(WholeValues.WithAllFields),
+
+        // Fields that JSON cannot write, such as references to a parent, may be restored by constructors and setters.
+        WholeValues.Options,
+        WithoutUnsetMembers(WholeValues.WithAnnotations),
+        WholeValues.Plain,
+    ];
 
     /// <exception cref="ArgumentException">The value does not come back in any form.</exception>
     public static byte[] Write<T>(T value)
     {
-        var (ordinary, used) = WholeValues.Write(value);
-        int lostDetails;
-        try
+        ExceptionDispatchInfo? first = null;
+        foreach (var form in Forms)
         {
-            lostDetails = Check(value, ordinary, used);
-        }
-        catch (ArgumentException)
-        {
-            if (TryWrite(value, WithoutUnsetMembers, int.MaxValue) is { } sparse)
+            try
             {
-                return sparse;
+                return Write(value, (JsonTypeInfo<T>)form.GetTypeInfo(typeof(T)));
             }
+            catch (Exception exception) when (exception is not OutOfMemoryException)
+            {
+                // A refusal that names the member says more than JSON's complaint about a type.
+                if (first is null || (WholeValues.IsOfType(first.SourceException) && exception is ArgumentException))
+                {
+                    first = ExceptionDispatchInfo.Capture(exception);
+                }
 
-            throw;
+                // The remaining forms are hardly smaller, and the plain one would escape a text of any length.
+                if (exception is ValueTooLargeException && form == WholeValues.Options)
+                {
+                    break;
+                }
+            }
         }
 
-        if (lostDetails == 0)
-        {
-            return ordinary;
-        }
-
-        // A value keeps its data without its comparers and media types, so their loss is no reason to refuse the put.
-        return TryWrite(value, WholeValues.WithAnnotations, lostDetails - 1) ?? ordinary;
+        first!.Throw();
+        return null;
     }
 
-    private static byte[]? TryWrite<T>(T value, JsonSerializerOptions options, int maxLostDetails)
+    private static byte[] Write<T>(T value, JsonTypeInfo<T> json)
     {
+        var bytes = LimitedJson.Write(value, json);
         try
         {
-            var bytes = JsonSerializer.SerializeToUtf8Bytes(value, options);
-            return Check(value, bytes, options) <= maxLostDetails ? bytes : null;
+            RoundTrip.Require(value, () => WholeValues.Read<T>(bytes), json);
         }
-        catch (Exception exception) when (exception is not OutOfMemoryException)
+        catch (ArgumentException refusal) when (RoundTrip.IsOfSharing(refusal))
         {
-            // This form does not help, so the caller reports the outcome of the ordinary form.
-            return null;
+            bytes = SharedObjects.Mark(bytes, value!, WholeValues.ShapeOf<T>());
+            RoundTrip.Require(value, () => WholeValues.Read<T>(bytes), json);
         }
+
+        return bytes;
     }
 
-    private static int Check<T>(T value, byte[] bytes, JsonSerializerOptions options) =>
-        RoundTrip.Require(value, () => WholeValues.Read<T>(bytes), (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T)));
+    private static JsonSerializerOptions WithoutUnsetMembers(JsonSerializerOptions options) =>
+        WholeValues.Extend(options, OmitUnsetMembers);
 
     // A setter with a body may record that it was called, as in Protocol Buffers messages, or reject the initial value.
     private static void OmitUnsetMembers(JsonTypeInfo type)

@@ -23,6 +23,23 @@ internal sealed record ValuePutOperation(ReadOnlyMemory<byte> Key, Func<IValueSe
     private static ImmutableArray<WriteOperation> SerializeSteps(ImmutableArray<WriteOperation> steps, IMultiDcClient client) =>
         steps.IsDefault ? steps : [.. steps.Select(step => SerializeOne(step, client))];
 
-    private static WriteOperation SerializeOne(WriteOperation operation, IMultiDcClient client) =>
-        operation is ValuePutOperation value ? value.Put(client.ValueSerializer) with { Key = value.Key, Guard = value.Guard } : operation;
+    private static WriteOperation SerializeOne(WriteOperation operation, IMultiDcClient client)
+    {
+        if (operation is not ValuePutOperation value)
+        {
+            return operation;
+        }
+
+        try
+        {
+            return value.Put(client.ValueSerializer) with { Key = value.Key, Guard = value.Guard };
+        }
+        catch (ValueTooLargeException)
+        {
+            return new OversizedPutOperation(value.Key);
+        }
+    }
 }
+
+/// <summary>Stands for a put whose value was too large to serialize. It is never well formed, and so never sent.</summary>
+internal sealed record OversizedPutOperation(ReadOnlyMemory<byte> Key) : WriteOperation(Key);

@@ -6,14 +6,9 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace MultiDc.Client.Values;
 
-/// <summary>
-/// JSON of web applications, with what that leaves out: public fields, and members without a public setter. It also reads the values
-/// that release 0.2.0 stored with the plain options.
-/// </summary>
+/// <summary>JSON of web applications, with what that leaves out: fields, members without a public setter, and comparers.</summary>
 internal static class WholeValues
 {
-    private static readonly JsonSerializerOptions Plain = JsonSerializerOptions.Web;
-
     // Not for writing: a converter would hide the elements from the comparison.
     private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> Reading = [];
 
@@ -21,45 +16,61 @@ internal static class WholeValues
     [ThreadStatic]
     private static int restored;
 
+    public static JsonSerializerOptions Plain => JsonSerializerOptions.Web;
+
     public static JsonSerializerOptions Options { get; } = new(JsonSerializerDefaults.Web)
     {
         IncludeFields = true,
         NumberHandling = JsonNumberHandling.AllowReadingFromString | JsonNumberHandling.AllowNamedFloatingPointLiterals,
         TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { Complete } },
+        Converters = { LimitedJson.Text },
     };
 
-    /// <summary>The options that also write and read the comparers of collections.</summary>
-    public static JsonSerializerOptions WithAnnotations { get; } = new(Options)
+    /// <summary>The options that also write the comparers of collections.</summary>
+    public static JsonSerializerOptions WithAnnotations { get; } = Extend(Options, WhereTolerated(MemberAnnotations.AddTo));
+
+    /// <summary>The options that also write the private fields that no property shows.</summary>
+    public static JsonSerializerOptions WithFields { get; } =
+        Extend(Extend(Options, WhereTolerated(PrivateFields.AddUnlessShown)), WhereTolerated(MemberAnnotations.AddTo));
+
+    /// <summary>The options that write everything that <see cref="Read"/> understands.</summary>
+    public static JsonSerializerOptions WithAllFields { get; } = Extend(Extend(Options, PrivateFields.AddAll), MemberAnnotations.AddTo);
+
+    private static JsonSerializerOptions Reader { get; } = WithCollectionReaders(Extend(Options, PrivateFields.AddReaders));
+
+    public static JsonSerializerOptions Extend(JsonSerializerOptions options, Action<JsonTypeInfo> modifier)
     {
-        TypeInfoResolver = Options.TypeInfoResolver!.WithAddedModifier(MemberAnnotations.AddTo),
-    };
+        var extended = new JsonSerializerOptions(options) { TypeInfoResolver = options.TypeInfoResolver!.WithAddedModifier(modifier) };
+        extended.MakeReadOnly();
+        return extended;
+    }
 
     /// <summary>The options that read what the given ones write.</summary>
     public static JsonSerializerOptions ReadingWith(JsonSerializerOptions writing) =>
-        Reading.GetValue(writing, static writing => new(writing) { Converters = { new CollectionReaders() } });
+        writing.Converters.Contains(LimitedJson.Text) ? Reader : Reading.GetValue(writing, WithCollectionReaders);
 
-    /// <returns>The JSON, and the options that have written it.</returns>
-    public static (byte[] Bytes, JsonSerializerOptions Used) Write<T>(T value)
+    /// <summary>The metadata that names all members which a read of the type restores.</summary>
+    public static JsonTypeInfo ShapeOf<T>() => Shapes<T>.Json ??= TryGetShape<T>(WithAllFields) ?? TryGetShape<T>(WithAnnotations)
+        ?? Plain.GetTypeInfo(typeof(T));
+
+    public static T? Read<T>(ReadOnlyMemory<byte> stored)
     {
-        try
-        {
-            return (JsonSerializer.SerializeToUtf8Bytes(value, Options), Options);
-        }
-        catch (Exception exception) when (IsOfType(exception) || exception is JsonException)
-        {
-            return (JsonSerializer.SerializeToUtf8Bytes(value, Plain), Plain);
-        }
+        var bytes = StoredNames.Match(stored, ShapeOf<T>());
+        var value = Create<T>(bytes);
+        SharedObjects.Restore(bytes, value, ShapeOf<T>());
+        return value;
     }
 
-    public static T? Read<T>(ReadOnlyMemory<byte> bytes)
+    private static T? Create<T>(ReadOnlyMemory<byte> bytes)
     {
         var before = restored;
         var annotationsBefore = MemberAnnotations.Restored;
+        var fieldsBefore = PrivateFields.Restored;
         try
         {
-            var whole = JsonSerializer.Deserialize<T>(bytes.Span, ReadingWith(WithAnnotations));
+            var whole = JsonSerializer.Deserialize<T>(bytes.Span, Reader);
             var writtenWith = MemberAnnotations.Restored == annotationsBefore ? Options : WithAnnotations;
-            return restored == before ? whole : Better(whole, bytes, writtenWith);
+            return restored == before || PrivateFields.Restored != fieldsBefore ? whole : Better(whole, bytes, writtenWith);
         }
         catch (Exception exception) when (IsOfType(exception))
         {
@@ -68,8 +79,40 @@ internal static class WholeValues
     }
 
     // For example, a field has the name of a property, or a property without a setter is an interface.
-    private static bool IsOfType(Exception exception) =>
+    public static bool IsOfType(Exception exception) =>
         exception is NotSupportedException or InvalidOperationException or NotImplementedException;
+
+    private static JsonSerializerOptions WithCollectionReaders(JsonSerializerOptions options)
+    {
+        var reading = new JsonSerializerOptions(options) { Converters = { new CollectionReaders() } };
+        reading.MakeReadOnly(populateMissingResolver: true);
+        return reading;
+    }
+
+    // Other readers of these types would reject an additional property, or take it for data. An anonymous object is read as some other
+    // type, which may be a dictionary.
+    private static Action<JsonTypeInfo> WhereTolerated(Action<JsonTypeInfo> addProperties) => type =>
+    {
+        if (type.UnmappedMemberHandling != JsonUnmappedMemberHandling.Disallow
+            && !type.Properties.Any(static property => property.IsExtensionData)
+            && !type.Type.IsDefined(typeof(CompilerGeneratedAttribute), false))
+        {
+            addProperties(type);
+        }
+    };
+
+    private static JsonTypeInfo? TryGetShape<T>(JsonSerializerOptions options)
+    {
+        try
+        {
+            return options.GetTypeInfo(typeof(T));
+        }
+        catch (Exception exception) when (IsOfType(exception))
+        {
+            // These options cannot write the type either.
+            return null;
+        }
+    }
 
     // A constructor may compute a member that JSON cannot restore as well. So a member is set only if the value needs that.
     private static T? Better<T>(T? whole, ReadOnlyMemory<byte> bytes, JsonSerializerOptions options)
@@ -108,7 +151,7 @@ internal static class WholeValues
                 continue;
             }
 
-            // Values that release 0.2.0 has stored lack these fields.
+            // The plain options neither write nor require these fields.
             if (member is FieldInfo && !member.IsDefined(typeof(JsonIncludeAttribute)))
             {
                 property.IsRequired = false;
@@ -132,4 +175,9 @@ internal static class WholeValues
         PropertyInfo { SetMethod: not null } property => property.SetValue,
         _ => member.DeclaringType!.GetField($"<{member.Name}>k__BackingField", Members.Declared) is { } field ? field.SetValue : null,
     };
+
+    private static class Shapes<T>
+    {
+        public static JsonTypeInfo? Json { get; set; }
+    }
 }

@@ -44,6 +44,14 @@ internal static class ConnectingExamples
         #endregion
     }
 
+    public static async Task GuardAsync(IMultiDcClient client, IHeldLock held)
+    {
+        #region guard of a lock
+        var fenced = client.Keyspace("default").WithGuard(held.Guard);
+        await fenced.AddAsync("stock/tea", -1);   // throws with FencingTokenStale, if this process does not hold the lock any more
+        #endregion
+    }
+
     public static async Task<bool> TryLockAsync(IMultiDcLocks locks)
     {
         #region lock with options

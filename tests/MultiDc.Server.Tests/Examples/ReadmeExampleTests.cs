@@ -36,6 +36,11 @@ public sealed class ReadmeExampleTests(SharedCluster shared)
         Assert.Equal("paid", await ReadmeExamples.OutcomesAsync(client));
 
         await ConnectingExamples.LockAsync(locks.WithoutGuards(), static () => { });
+        await using (var held = await locks.WithoutGuards().AcquireAsync("stock"))
+        {
+            await ConnectingExamples.GuardAsync(client, held);
+        }
+
         Assert.Equal("yes", Assert.IsType<ReadServed>(await client.GetAsync("default", "{order-42}/shipped")).Entry!.ValueText());
 
         Assert.Equal("host-7", (await examples.SemaphoreAndElectionAsync())?.Holder);

@@ -16,7 +16,8 @@ internal sealed class Rules(Case one, IEnumerable<Written> writes, IEnumerable<R
     // Background compilation and garbage collection can distort shorter times.
     private static readonly TimeSpan Noise = TimeSpan.FromSeconds(1);
 
-    public IEnumerable<Violation> Check() => writes.SelectMany(write => write.Writer.IsToday ? CheckToday(write) : CheckRelease(write));
+    public IEnumerable<Violation> Check() => writes.SelectMany(write => write.Writer.IsToday ? CheckToday(write) : CheckRelease(write))
+        .Where(violation => !IsIntendedRefusal(violation));
 
     /// <summary>Compares the allocations and processor time of two sizes. Elapsed time would depend on the machine's load.</summary>
     public IEnumerable<Violation> CheckGrowth(IEnumerable<Written> smaller) =>
@@ -150,6 +151,10 @@ internal sealed class Rules(Case one, IEnumerable<Written> writes, IEnumerable<R
             yield return new(Fault.Downgrade, release, $"from its own data it {Describe(baseline)}, from today's {Describe(downgraded)}");
         }
     }
+
+    private bool IsIntendedRefusal(Violation violation) =>
+        violation is { Fault: Fault.Regression, Party.Setup.Format: StoredAs.Value } && UnstorableValues.Contains(one.Name)
+        && writes.Single(write => write.Writer == violation.Party with { Version = RunOptions.Today }).Failure is not null;
 
     private IEnumerable<Read> ReadsByToday(Written write) => reads.Where(read => read.Writer == write.Writer && read.Reader.IsToday);
 
