@@ -22,4 +22,4 @@ export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 (cd "$here" && dotnet build src/MultiDc.Host --configuration Release --verbosity quiet --nologo -clp:NoSummary -p:RestoreLockedMode=true)
 # Silos that live for a minute never see the gain of profiling their code, and start later for it.
 export DOTNET_TieredPGO="${DOTNET_TieredPGO:-0}"
-exec "$here/src/MultiDc.Host/bin/Release/net10.0/multidc" demo "$@"
+exec "$here/src/MultiDc.Host/bin/Release/net11.0/multidc" demo "$@"

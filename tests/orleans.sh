@@ -21,7 +21,7 @@ latest_version() {
     mkdir "$work/latest"
     cat >"$work/latest/latest.csproj" <<'END'
 <Project Sdk="Microsoft.NET.Sdk">
-  <PropertyGroup><TargetFramework>net10.0</TargetFramework></PropertyGroup>
+  <PropertyGroup><TargetFramework>net11.0</TargetFramework></PropertyGroup>
   <ItemGroup><PackageReference Include="Microsoft.Orleans.Core.Abstractions" Version="*" /></ItemGroup>
 </Project>
 END

@@ -5,8 +5,8 @@ set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 root=$(cd "$here/../.." && pwd)
 local_sh=$root/infra/local/local.sh
-comparison=$root/tests/MultiDc.Comparison/bin/Release/net10.0/MultiDc.Comparison
-servers=$root/tests/MultiDc.Comparison.Servers/bin/Release/net10.0/MultiDc.Comparison.Servers
+comparison=$root/tests/MultiDc.Comparison/bin/Release/net11.0/MultiDc.Comparison
+servers=$root/tests/MultiDc.Comparison.Servers/bin/Release/net11.0/MultiDc.Comparison.Servers
 export MULTIDC_LOCAL=${MULTIDC_LOCAL:-$here/.run}
 
 # As local.sh has them.

@@ -179,7 +179,7 @@ backup() {
 continuous() {
     local system round order=(without with) address=$folder/continuous key=$folder/backup.key
     up_on_loopback without --silos 1 "${leaders_in_dc1[@]}"
-    "$here/../../src/MultiDc.Host/bin/Release/net10.0/multidc" backup key "$key" >/dev/null
+    "$here/../../src/MultiDc.Host/bin/Release/net11.0/multidc" backup key "$key" >/dev/null
     up_on_loopback with --silos 1 "${leaders_in_dc1[@]}" --set "MultiDc:Backup:To=$address" --set "MultiDc:Backup:KeyFiles:0=$key"
     for system in "${order[@]}"; do
         say "$system: warming up"

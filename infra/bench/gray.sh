@@ -5,7 +5,7 @@ set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 root=$(cd "$here/../.." && pwd)
 local_sh=$root/infra/local/local.sh
-built=bin/Release/net10.0
+built=bin/Release/net11.0
 export MULTIDC_LOCAL=${MULTIDC_LOCAL:-$here/.run}
 readonly wrong_usage=64 missing=69 broken=70 not_permitted=77 interrupted=130
 

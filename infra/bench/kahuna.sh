@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # it shares variables with compare.sh
 # Three nodes of Kahuna, one in each datacenter, with their data beside the silos' stores: on the same disk.
 
-kahuna=$root/tests/MultiDc.Comparison.Kahuna/bin/Release/net10.0/MultiDc.Comparison.Kahuna
+kahuna=$root/tests/MultiDc.Comparison.Kahuna/bin/Release/net11.0/MultiDc.Comparison.Kahuna
 
 require_kahuna() {
     [ "$build" -eq 0 ] || build_project tests/MultiDc.Comparison.Kahuna

@@ -30,7 +30,7 @@ END
 }
 
 shards=512 heap_mib=768 times=10 value_bytes=100000 clients=128 datacenters=1 port=24100
-program=$here/../../src/MultiDc.Host/bin/Release/net10.0/multidc
+program=$here/../../src/MultiDc.Host/bin/Release/net11.0/multidc
 while [ $# -gt 0 ]; do
     case $1 in
         --help | -h) usage && exit 0 ;;

@@ -5,7 +5,7 @@ set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 root=$(cd "$here/../.." && pwd)
 local_sh=$root/infra/local/local.sh
-comparison=$root/tests/MultiDc.Comparison/bin/Release/net10.0/MultiDc.Comparison
+comparison=$root/tests/MultiDc.Comparison/bin/Release/net11.0/MultiDc.Comparison
 export MULTIDC_LOCAL=${MULTIDC_LOCAL:-$here/.run}
 
 # As local.sh has them.

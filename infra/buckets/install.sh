@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs the servers that stand in for S3 and Azure in tests, unless they are there. Then it prints their folder, which may be deleted.
 #   SeaweedFS from conda-forge, with micromamba, as FOLDER/weed
-#   Azurite from npm, in FOLDER/node_modules. Later versions need a newer Node.js than Debian has
+#   Azurite from npm, in FOLDER/node_modules
 # Exit code 69: one of them could not be installed.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
@@ -26,7 +26,7 @@ if [ "$(readlink weed)" != "seaweedfs-$seaweed/bin/weed" ]; then
 fi
 
 if ! cmp -s "$here/package-lock.json" installed.json; then
-    command -v npm >/dev/null || die 69 "Azurite is missing, and so is npm: install Debian's nodejs and npm"
+    command -v npm >/dev/null || die 69 "Azurite is missing, and so is npm: install Node.js 26"
     echo "installing Azurite from npm" >&2
     cp "$here/package.json" "$here/package-lock.json" .
     npm ci --ignore-scripts --no-audit --no-fund --no-update-notifier --prefer-offline --loglevel error >&2 9>&- ||

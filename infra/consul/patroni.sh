@@ -4,7 +4,7 @@ set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 
 readonly wrong_usage=64 missing=69 broken=70 patience=120
-readonly multidc=$root/src/MultiDc.Host/bin/Release/net10.0/multidc
+readonly multidc=$root/src/MultiDc.Host/bin/Release/net11.0/multidc
 
 usage() {
     cat <<'END'

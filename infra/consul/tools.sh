@@ -37,7 +37,7 @@ install_program() {
 
 install_npm_consul() {
     ! cmp -s "$here/package-lock.json" "$folder/npm/installed.json" || return 0
-    command -v npm >/dev/null || { say "npm's package consul is missing, and so is npm: install Debian's nodejs and npm"; return 1; }
+    command -v npm >/dev/null || { say "npm's package consul is missing, and so is npm: install Node.js 26"; return 1; }
     say "installing the package consul from npm"
     mkdir -p "$folder/npm"
     cp "$here/package.json" "$here/package-lock.json" "$folder/npm"

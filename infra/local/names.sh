@@ -4,9 +4,9 @@ readonly datacenters=(dc1 dc2 dc3)
 readonly silo_letters=(a b c)
 readonly possible_silos=(dc1-a dc1-b dc1-c dc2-a dc2-b dc2-c dc3-a dc3-b dc3-c)
 readonly shop_datacenters=(dc1 dc2)
-readonly multidc=$root/src/MultiDc.Host/bin/Release/net10.0/multidc
-readonly multidc_shop=$root/src/samples/MultiDc.Shop/bin/Release/net10.0/multidc-shop
-readonly multidc_wan=$root/infra/wan/bin/Release/net10.0/multidc-wan
+readonly multidc=$root/src/MultiDc.Host/bin/Release/net11.0/multidc
+readonly multidc_shop=$root/src/samples/MultiDc.Shop/bin/Release/net11.0/multidc-shop
+readonly multidc_wan=$root/infra/wan/bin/Release/net11.0/multidc-wan
 
 # The folder decides, so that several trials can be up at once and "down" needs no memory.
 instance=multidc-$(printf %s "$run" | cksum | cut -d' ' -f1)

@@ -8,7 +8,7 @@ readonly local_sh=$here/../local/local.sh
 readonly messages=$run/receiver.log
 readonly patience=240
 export MULTIDC_LOCAL=$run/local MULTIDC_CA=$run/local/certs/ca.pem MULTIDC_IDENTITY=$run/local/certs/admin.pem
-MULTIDC=$(realpath "$here/../../src/MultiDc.Host")/bin/Release/net10.0/multidc
+MULTIDC=$(realpath "$here/../../src/MultiDc.Host")/bin/Release/net11.0/multidc
 export MULTIDC
 started=()
 mark=0

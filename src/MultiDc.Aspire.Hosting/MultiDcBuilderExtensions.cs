@@ -30,7 +30,7 @@ public static class MultiDcBuilderExtensions
     /// <example>
     /// <code>
     /// var multidc = builder.AddMultiDc(datacenters: 3);
-    /// builder.AddProject("shop", "../Shop/Shop.csproj").WithReference(multidc).WaitFor(multidc);
+    /// builder.AddDotnetProject("shop", "../Shop/Shop.csproj").WithReference(multidc).WaitFor(multidc);
     /// </code>
     /// </example>
     public static IResourceBuilder<MultiDcResource> AddMultiDc(
@@ -97,7 +97,7 @@ public static class MultiDcBuilderExtensions
     /// var multidc = builder.AddMultiDc(datacenters: 3);
     /// foreach (var datacenter in multidc.Resource.Datacenters)
     /// {
-    ///     builder.AddProject($"shop-{datacenter}", "../Shop/Shop.csproj", launchProfileName: null)
+    ///     builder.AddDotnetProject($"shop-{datacenter}", "../Shop/Shop.csproj", project => project.ExcludeLaunchProfile = true)
     ///         .WithHttpEndpoint()
     ///         .WithMultiDcDatacenter(multidc, datacenter);
     /// }

@@ -57,7 +57,6 @@ internal sealed class PostgresDatabase : IAsyncDisposable
         views = new(options.MaxOpenViews);
         var connection = new NpgsqlConnectionStringBuilder(PostgresTls.Read(options.ConnectionString).ConnectionString)
         {
-            Multiplexing = false,
             Pooling = true,
             Enlist = false,
             NoResetOnClose = true,

@@ -43,7 +43,6 @@ internal sealed class PostgresInspection : IStoppedStore
         var description = PostgresDatabase.Describe(connectionString);
         var settings = PostgresTls.Read(connectionString);
         settings.Pooling = false;
-        settings.Multiplexing = false;
         var connection = new NpgsqlConnection(settings.ConnectionString);
         try
         {

@@ -8,7 +8,7 @@ internal static class AspireExamples
     {
         #region AppHost
         var multidc = builder.AddMultiDc(datacenters: 3);
-        builder.AddProject("shop", "../Shop/Shop.csproj").WithReference(multidc).WaitFor(multidc);
+        builder.AddDotnetProject("shop", "../Shop/Shop.csproj").WithReference(multidc).WaitFor(multidc);
         #endregion
     }
 
@@ -18,7 +18,7 @@ internal static class AspireExamples
         var multidc = builder.AddMultiDc(datacenters: 3);
         foreach (var datacenter in multidc.Resource.Datacenters)
         {
-            builder.AddProject($"shop-{datacenter}", "../Shop/Shop.csproj", launchProfileName: null)
+            builder.AddDotnetProject($"shop-{datacenter}", "../Shop/Shop.csproj", project => project.ExcludeLaunchProfile = true)
                 .WithHttpEndpoint()
                 .WithMultiDcDatacenter(multidc, datacenter);
         }

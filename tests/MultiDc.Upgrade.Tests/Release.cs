@@ -9,9 +9,9 @@ internal sealed record Release(string Name, string Silo, string Client, string B
 {
     public static Release Today { get; } = new(
         "today's",
-        Repository.PathOf("src", "MultiDc.Host", "bin", "Release", "net10.0", "multidc.dll"),
-        Repository.PathOf("tests", "MultiDc.Upgrade.Client", "bin", "Release", "net10.0", "MultiDc.Upgrade.Client.dll"),
-        Repository.PathOf("tests", "MultiDc.Bank", "bin", "Release", "net10.0", "multidc-bank.dll"));
+        Repository.PathOf("src", "MultiDc.Host", "bin", "Release", "net11.0", "multidc.dll"),
+        Repository.PathOf("tests", "MultiDc.Upgrade.Client", "bin", "Release", "net11.0", "MultiDc.Upgrade.Client.dll"),
+        Repository.PathOf("tests", "MultiDc.Bank", "bin", "Release", "net11.0", "multidc-bank.dll"));
 
     /// <summary>The releases in <c>releases.txt</c>, oldest first.</summary>
     public static IReadOnlyList<(string Version, string Commit)> All { get; } =

@@ -18,12 +18,13 @@ elif [ "$1" != previous ] && [ "$1" != "$version" ]; then
     exit 64
 fi
 
-# A release is built once and only run, so it needs no checks, symbols or reference assemblies.
+# A release is built once and only run, so it needs no checks, symbols or reference assemblies. It runs on today's runtime.
 build() {
     cp global.json "$work"
     DOTNET_GCgen0size=0x10000000 dotnet build "$@" --configuration Release --verbosity quiet --nologo -clp:NoSummary -nodeReuse:false \
         -p:RunAnalyzers=false -p:GenerateDocumentationFile=false -p:RestoreLockedMode=false -p:TreatWarningsAsErrors=false \
-        -p:NuGetAudit=false -p:DebugType=none -p:ProduceReferenceAssembly=false -p:UseSharedCompilation=true >&2
+        -p:NuGetAudit=false -p:DebugType=none -p:ProduceReferenceAssembly=false -p:UseSharedCompilation=true \
+        -p:RollForward=Major >&2
 }
 
 build_release() {
@@ -33,9 +34,9 @@ build_release() {
     mkdir "$work/tests/Libraries"
     cp $here/Projects/Libraries.xml "$work/tests/Libraries/Libraries.csproj"
     build "$work/tests/Libraries"
-    mv "$work/src/MultiDc.Host/bin/Release/net10.0" "$work/built/silo"
-    mv "$work/tests/Libraries/bin/Release/net10.0" "$work/built/libraries"
-    mv "$bank/bin/Release/net10.0" "$work/built/bank"
+    mv "$work"/src/MultiDc.Host/bin/Release/net* "$work/built/silo"
+    mv "$work"/tests/Libraries/bin/Release/net* "$work/built/libraries"
+    mv "$bank"/bin/Release/net* "$work/built/bank"
     tests/scripts/precompile.sh "$work/built/silo" "$work/built/bank" >&2
 }
 
@@ -43,7 +44,7 @@ build_client() {
     cp $client/*.cs "$work"
     cp $here/Projects/Client.xml "$work/MultiDc.Upgrade.Client.csproj"
     build "$work" -p:Libraries="$release/libraries"
-    mv "$work/bin/Release/net10.0" "$work/built/client"
+    mv "$work/bin/Release/net11.0" "$work/built/client"
     tests/scripts/precompile.sh "$work/built/client" >&2
     ln -s ../silo "$work/built/silo"
     ln -s ../bank "$work/built/bank"

@@ -4,8 +4,8 @@
 set -euo pipefail
 results=$(cd "${1:-${TEST_RESULTS:?name a folder}}" && pwd)
 
-if ! command -v npm >/dev/null || ! printf '%s\n' v20.19 "$(node --version)" | sort -C -V; then
-    echo "npm or Node.js 20.19 is missing, so the test of the bundle will be skipped"
+if ! command -v npm >/dev/null || ! printf '%s\n' v26 "$(node --version)" | sort -C -V; then
+    echo "npm or Node.js 26 is missing, so the test of the bundle will be skipped"
     exit 0
 fi
 

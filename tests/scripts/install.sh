@@ -15,7 +15,7 @@ wanted=()
 find_postgres || wanted+=(postgresql)
 find_faketime >/dev/null || wanted+=(libfaketime)
 for each in gcc=gcc shellcheck=shellcheck redis-server=redis-server redis-cli=redis-tools ip=iproute2 nft=nftables \
-    promtool=prometheus amtool=prometheus-alertmanager chromium=chromium node=nodejs npm=npm \
+    promtool=prometheus amtool=prometheus-alertmanager chromium=chromium \
     curl=curl jq=jq patroni=patroni dig=bind9-dnsutils haproxy=haproxy nginx=nginx dnsmasq=dnsmasq-base; do
     command -v "${each%=*}" >/dev/null || wanted+=("${each#*=}")
 done

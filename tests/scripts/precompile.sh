@@ -13,7 +13,7 @@ find "$cache" -type f -mtime +7 -delete
 
 references=()
 for framework in Microsoft.NETCore.App Microsoft.AspNetCore.App; do
-    references+=(--reference "$(dotnet --list-runtimes | sed -n "s|^$framework \(10\.[^ ]*\) \[\(.*\)\]|\2/\1|p" | tail -n 1)/*.dll")
+    references+=(--reference "$(dotnet --list-runtimes | sed -n "s|^$framework \(11\.[^ ]*\) \[\(.*\)\]|\2/\1|p" | tail -n 1)/*.dll")
 done
 
 # What every silo and client runs. The code of tests runs once, and so gains nothing.

@@ -173,9 +173,9 @@ prepare() {
 # precompile NAMES: their tests, and the programs that tests start.
 precompile() {
     local began=$SECONDS name folder folders=() log=$TEST_RESULTS/precompile.log
-    for name in $1; do folders+=("tests/MultiDc.$name.Tests/bin/Release/net10.0"); done
-    for folder in {src/MultiDc.Host,src/samples/*,infra/wan}/bin/Release/net10.0 \
-        tests/MultiDc.{Bank,Upgrade.Client,Upgrade.Frozen,EndToEnd.Application}/bin/Release/net10.0; do
+    for name in $1; do folders+=("tests/MultiDc.$name.Tests/bin/Release/net11.0"); done
+    for folder in {src/MultiDc.Host,src/samples/*,infra/wan}/bin/Release/net11.0 \
+        tests/MultiDc.{Bank,Upgrade.Client,Upgrade.Frozen,EndToEnd.Application}/bin/Release/net11.0; do
         [ ! -d "$folder" ] || folders+=("$folder")
     done
     tests/scripts/precompile.sh "${folders[@]}" >"$log" 2>&1 || { cat "$log"; return 1; }
@@ -227,7 +227,7 @@ run_when_idle() {
     nice -n 19 bash -c 'source tests/scripts/steps.sh; run_job "$0" 60min' "$1"
 }
 
-assembly_of() { echo "tests/MultiDc.${1%.*}.Tests/bin/Release/net10.0/MultiDc.${1%.*}.Tests.dll"; }
+assembly_of() { echo "tests/MultiDc.${1%.*}.Tests/bin/Release/net11.0/MultiDc.${1%.*}.Tests.dll"; }
 
 # filter_of JOB
 filter_of() {
@@ -276,7 +276,7 @@ run_job() {
 }
 
 # print_etcd_figures JOBS: how far our Raft agrees with the cases of etcd's library.
-print_etcd_figures() { ! grep -qxF Raft.all <<<"$1" || dotnet tests/MultiDc.Raft.Tests/bin/Release/net10.0/MultiDc.Raft.Tests.dll; }
+print_etcd_figures() { ! grep -qxF Raft.all <<<"$1" || dotnet tests/MultiDc.Raft.Tests/bin/Release/net11.0/MultiDc.Raft.Tests.dll; }
 
 # The logs of a failed run outlive later runs, because a rare failure may not happen again.
 clear_results() {

@@ -47,7 +47,7 @@ public sealed class JsonValueSerializer(JsonSerializerOptions options) : IValueS
 
     /// <summary>The metadata that names the members which a read restores.</summary>
     internal JsonTypeInfo ShapeOf<T>() =>
-        this == Web ? WholeValues.ShapeOf<T>() : LazyInitializer.EnsureInitialized(ref writing, LimitText).GetTypeInfo(typeof(T));
+        this == Web ? WholeValues.ShapeOf<T>() : LazyInitializer.EnsureInitialized(ref writing, LimitText).GetTypeInfo<T>();
 
     private JsonSerializerOptions LimitText() => LimitedJson.WithLimitedText(options);
 }

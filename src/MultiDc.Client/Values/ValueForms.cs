@@ -29,7 +29,7 @@ internal static class ValueForms
         {
             try
             {
-                return Write(value, (JsonTypeInfo<T>)form.GetTypeInfo(typeof(T)));
+                return Write(value, form.GetTypeInfo<T>());
             }
             catch (Exception exception) when (exception is not OutOfMemoryException)
             {

@@ -51,7 +51,7 @@ internal static class WholeValues
 
     /// <summary>The metadata that names all members which a read of the type restores.</summary>
     public static JsonTypeInfo ShapeOf<T>() => Shapes<T>.Json ??= TryGetShape<T>(WithAllFields) ?? TryGetShape<T>(WithAnnotations)
-        ?? Plain.GetTypeInfo(typeof(T));
+        ?? Plain.GetTypeInfo<T>();
 
     public static T? Read<T>(ReadOnlyMemory<byte> stored)
     {
@@ -105,7 +105,7 @@ internal static class WholeValues
     {
         try
         {
-            return options.GetTypeInfo(typeof(T));
+            return options.GetTypeInfo<T>();
         }
         catch (Exception exception) when (IsOfType(exception))
         {

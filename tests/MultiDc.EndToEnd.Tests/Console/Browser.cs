@@ -14,7 +14,7 @@ internal static class Browser
     /// <summary>Why there is no browser here. Null if there is one.</summary>
     public static string? Missing { get; } =
         Chromium is null ? "no browser: install Debian's package chromium, or name one in MULTIDC_BROWSER"
-        : Find("node") is null || Find("npm") is null ? "no Node.js, which drives the browser: install Debian's packages nodejs and npm"
+        : Find("node") is null || Find("npm") is null ? "no Node.js, which drives the browser: install Node.js 26"
         : null;
 
     /// <summary>Runs a script, which must succeed. It leaves screenshots in the folder with the packages.</summary>

@@ -9,7 +9,7 @@ namespace MultiDc.EndToEnd.Tests.Local;
 [Trait("Tier", "long")]
 public sealed class UnevenNetworkTests(ITestOutputHelper output)
 {
-    private static readonly string Bank = Repository.PathOf("tests", "MultiDc.Bank", "bin", "Release", "net10.0", "multidc-bank");
+    private static readonly string Bank = Repository.PathOf("tests", "MultiDc.Bank", "bin", "Release", "net11.0", "multidc-bank");
 
     [NamespacesFact]
     public Task Keys_grains_streams_and_the_bank_stay_right() => DrillAsync(Bank);

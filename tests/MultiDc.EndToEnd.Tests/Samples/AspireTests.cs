@@ -38,14 +38,14 @@ public sealed class AspireTests
         using var folder = new TemporaryFolder();
         folder.File("Program.cs", Program);
         folder.File("host.csproj", $"""
-            <Project Sdk="Aspire.AppHost.Sdk/13.6.5">
+            <Project Sdk="Aspire.AppHost.Sdk/17.0.0">
               <PropertyGroup>
                 <OutputType>Exe</OutputType>
-                <TargetFramework>net10.0</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
                 <ImplicitUsings>enable</ImplicitUsings>
               </PropertyGroup>
               <ItemGroup>
-                <PackageReference Include="Aspire.Hosting.Orleans" Version="13.6.5" />
+                <PackageReference Include="Aspire.Hosting.Orleans" Version="17.0.0" />
                 <ProjectReference Include="{ProjectOf("Aspire.Hosting")};{ProjectOf("Client")}" IsAspireProjectResource="false" />
               </ItemGroup>
             </Project>
@@ -54,7 +54,7 @@ public sealed class AspireTests
         foreach (var (datacenters, starts) in new[] { (1, 1), (3, 1), (3, 2) })
         {
             var output = await RunAsync(
-                "bin/Release/net10.0/host.dll", Repository.PathOf("src/MultiDc.Host/bin/Release/net10.0/multidc"), $"{datacenters}");
+                "bin/Release/net11.0/host.dll", Repository.PathOf("src/MultiDc.Host/bin/Release/net11.0/multidc"), $"{datacenters}");
             Assert.Matches($"(?s)ProviderType=MultiDc\n.*console OK\n.*starts {starts}\n", output);
 
             // AspireSettingsTests in MultiDc.OrleansStreams.Tests starts silos and clients with these settings.

@@ -10,7 +10,7 @@ internal sealed class ApplicationProcess(SizedSystem system, string datacenter, 
     private const string Announcement = "serves on ";
 
     private static readonly string Program =
-        Repository.PathOf("tests", "MultiDc.EndToEnd.Application", "bin", Configuration, "net10.0", "MultiDc.EndToEnd.Application.dll");
+        Repository.PathOf("tests", "MultiDc.EndToEnd.Application", "bin", Configuration, "net11.0", "MultiDc.EndToEnd.Application.dll");
 
     private readonly HttpClient http = new(new SocketsHttpHandler { UseCookies = false, UseProxy = false });
     private readonly int siloPort = TestPorts.Next();

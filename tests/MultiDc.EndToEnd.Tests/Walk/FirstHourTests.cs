@@ -29,7 +29,7 @@ public sealed class FirstHourTests(ITestOutputHelper output)
         await newcomer.FollowAsync(PageWalk.StepsOf(Hosting, "### Recover from a lost disk"));
 
         // What comes with the packages.
-        var settings = await File.ReadAllTextAsync(newcomer.PathOf("silo/bin/Debug/net10.0/silo.runtimeconfig.json"));
+        var settings = await File.ReadAllTextAsync(newcomer.PathOf("silo/bin/Debug/net11.0/silo.runtimeconfig.json"));
         Assert.Contains("\"System.GC.Gen0MaxBudget\": 67108864", settings, StringComparison.Ordinal);
         Assert.Contains("\"System.Threading.ThreadPool.UnfairSemaphoreSpinLimit\": 0", settings, StringComparison.Ordinal);
         Assert.All(

@@ -57,7 +57,7 @@ internal sealed class TestBuild(Repository repository, IReadOnlyList<KnownBugFil
     public string Folder => repository.TestBuildFolder;
 
     /// <summary>The simulator's program.</summary>
-    public string Simulator => Path.Combine(Folder, "tests", "MultiDc.Simulation", "bin", "Release", "net10.0", "MultiDc.Simulation.dll");
+    public string Simulator => Path.Combine(Folder, "tests", "MultiDc.Simulation", "bin", "Release", "net11.0", "MultiDc.Simulation.dll");
 
     // There from a good build until the next change of the copy.
     private string BuiltMark => Path.Combine(Folder, "obj", "built");

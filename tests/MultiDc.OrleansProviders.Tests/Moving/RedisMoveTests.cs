@@ -54,7 +54,7 @@ public sealed class RedisMoveTests
 
     private async Task RunOnRedisAsync()
     {
-        await using var app = await StartAsync(silo => MovePage.UseRedis(silo, Redis.ToString()));
+        await using var app = await StartAsync(silo => MovePage.UseRedis(silo, Redis.ToString(includePassword: true)));
         foreach (var customer in Customers)
         {
             await UseAsync(app, customer, times: 1);

@@ -9,9 +9,9 @@ namespace MultiDc.Upgrade.Tests.Frozen;
 /// <summary>Today's silos on a copy of frozen stores, with new ports and certificates. The store of north is in PostgreSQL.</summary>
 internal sealed class FrozenSystem : IDisposable
 {
-    private static readonly string SiloProgram = Repository.PathOf("src", "MultiDc.Host", "bin", "Release", "net10.0", "multidc.dll");
+    private static readonly string SiloProgram = Repository.PathOf("src", "MultiDc.Host", "bin", "Release", "net11.0", "multidc.dll");
     private static readonly string DataProgram =
-        Repository.PathOf("tests", "MultiDc.Upgrade.Frozen", "bin", "Release", "net10.0", "MultiDc.Upgrade.Frozen.dll");
+        Repository.PathOf("tests", "MultiDc.Upgrade.Frozen", "bin", "Release", "net11.0", "MultiDc.Upgrade.Frozen.dll");
 
     private static readonly TimeSpan StartLimit = TimeSpan.FromMinutes(3);
 

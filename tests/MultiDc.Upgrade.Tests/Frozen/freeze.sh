@@ -7,8 +7,8 @@ out=$(realpath -m "$1") root=$(realpath "$(dirname "$0")/../../..") work=$(mktem
 readonly out root work
 declare -rA ports=([east]=21301 [west]=21302 [north]=21303)
 declare -A silos
-readonly silo_program=$root/src/MultiDc.Host/bin/Release/net10.0/multidc.dll
-readonly data_program=$root/tests/MultiDc.Upgrade.Frozen/bin/Release/net10.0/MultiDc.Upgrade.Frozen.dll
+readonly silo_program=$root/src/MultiDc.Host/bin/Release/net11.0/multidc.dll
+readonly data_program=$root/tests/MultiDc.Upgrade.Frozen/bin/Release/net11.0/MultiDc.Upgrade.Frozen.dll
 
 multidc() { dotnet "$silo_program" "$@"; }
 ask() { multidc "$@" --config "$work/client.json" --timeout 120; }

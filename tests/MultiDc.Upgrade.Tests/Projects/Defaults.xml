@@ -1,7 +1,7 @@
 <Project>
   <!-- The tests of the previous release's manual build with the settings of "dotnet new". They judge only errors. -->
   <PropertyGroup>
-    <TargetFramework>net10.0</TargetFramework>
+    <TargetFramework>net11.0</TargetFramework>
     <Nullable>enable</Nullable>
     <ImplicitUsings>enable</ImplicitUsings>
     <InvariantGlobalization>true</InvariantGlobalization>

@@ -49,7 +49,7 @@ public sealed class BundleTests
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class NpmFactAttribute : FactAttribute
 {
-    private static readonly Version Oldest = new(20, 19);
+    private static readonly Version Oldest = new(26, 0);
 
     public NpmFactAttribute() => Skip =
         !OperatingSystem.IsWindows() && TestProcess.IsOnPath("npm") && TestProcess.IsOnPath("node") && AskNode() >= Oldest

@@ -4,7 +4,7 @@ var builder = DistributedApplication.CreateBuilder(args);
 var multidc = builder.AddMultiDc(datacenters: 3);
 foreach (var datacenter in multidc.Resource.Datacenters)
 {
-    builder.AddProject<Projects.Web>($"web-{datacenter}", launchProfileName: datacenter)
+    builder.AddDotnetProject($"web-{datacenter}", "../MultiDcApp.1.Web", project => project.LaunchProfileName = datacenter)
         .WithMultiDcDatacenter(multidc, datacenter)
         .WithEndpoint("http", endpoint => endpoint.IsProxied = false)   // so that a killed datacenter refuses connections
         .WithHttpHealthCheck("/health");

@@ -12,7 +12,7 @@ internal static class BankProgram
 
     public static string Find(string? chosen, DrillStage stage)
     {
-        var file = chosen ?? stage.System.InClone("tests/MultiDc.Bank/bin/Release/net10.0/multidc-bank");
+        var file = chosen ?? stage.System.InClone("tests/MultiDc.Bank/bin/Release/net11.0/multidc-bank");
         return File.Exists(file)
             ? file
             : throw new DrillFailedException($"there is no {file}. Build it with: dotnet build tests/MultiDc.Bank -c Release");
