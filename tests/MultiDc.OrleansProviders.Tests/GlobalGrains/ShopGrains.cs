@@ -24,7 +24,7 @@ public abstract class VisitGrainBase : Grain, IVisitGrain
 /// <summary>Makes grain classes in projects of any name. Only the silos to which a test deploys such a class have it.</summary>
 internal static class ShopGrains
 {
-    public static Type Define(string project, string grainType, string? contract = null)
+    public static Type Define(string project, string grainType, string? contract = null, Type? parameter = null)
     {
         var module = AssemblyBuilder.DefineDynamicAssembly(new(project), AssemblyBuilderAccess.Run).DefineDynamicModule(project);
         var grain = module.DefineType($"{project}.{grainType}Grain", TypeAttributes.Public, typeof(VisitGrainBase));
@@ -32,6 +32,12 @@ internal static class ShopGrains
         {
             const TypeAttributes Interface = TypeAttributes.Public | TypeAttributes.Interface | TypeAttributes.Abstract;
             grain.AddInterfaceImplementation(module.DefineType(contract, Interface).CreateType());
+        }
+
+        // Such a class is only inspected, and never activated.
+        if (parameter is not null)
+        {
+            grain.DefineConstructor(MethodAttributes.Public, CallingConventions.Standard, [parameter]).GetILGenerator().Emit(OpCodes.Ret);
         }
 
         return grain.CreateType();

@@ -85,6 +85,25 @@ public sealed class MissedTickTests : ProviderTests
     }
 
     [Fact]
+    public async Task A_missed_tick_waits_for_the_startup_tasks()
+    {
+        await RegisterAndStopAsync();
+        Pass(Month + Day);
+        var before = refreshes;
+        await using var silo = await StartAsync(startupTask: async () =>
+        {
+            await UntilAsync(() => refreshes > before, static () => "The silo has not read its reminders.");
+
+            // A tick that does not wait arrives meanwhile.
+            await Task.Delay(TimeSpan.FromSeconds(1));
+            deadlines.Ticks.Enqueue("started");
+        });
+
+        await UntilAsync(() => deadlines.Ticks.Count == 2, silo.Log.Warnings);
+        Assert.Equal(["started", "ada 0"], deadlines.Ticks);
+    }
+
+    [Fact]
     public async Task A_tick_fires_when_its_grain_is_reachable_again()
     {
         await RegisterAndStopAsync();
@@ -263,7 +282,10 @@ public sealed class MissedTickTests : ProviderTests
         return call.Invoke();
     }
 
-    private Task<AppHost> StartAsync(string? cluster = null) => AppHost.StartAsync(builder => builder.UseOrleans(silo =>
+    private Task<AppHost> StartAsync(string? cluster = null, Func<Task>? startupTask = null) =>
+        AppHost.StartAsync(builder => builder.UseOrleans(silo => Configure(silo, cluster, startupTask)));
+
+    private void Configure(ISiloBuilder silo, string? cluster, Func<Task>? startupTask)
     {
         World.KeepClasses(silo, typeof(DeadlineGrain));
         cluster ??= $"{Guid.NewGuid():N}";
@@ -275,8 +297,9 @@ public sealed class MissedTickTests : ProviderTests
                 options.ClaimTicks = claimsTicks;
                 options.TakeoverDelay = TimeSpan.FromMilliseconds(20);
             })
+            .AddStartupTask((_, _) => startupTask?.Invoke() ?? Task.CompletedTask)
             .AddOutgoingGrainCallFilter(RefuseAsync);
         silo.Services.AddSingleton(Store.CreateClient(Faults)).AddSingleton(deadlines)
             .AddKeyedSingleton<TimeProvider>("Orleans.Reminders", time);
-    }));
+    }
 }

@@ -51,6 +51,16 @@ public sealed class RivalRuleTests
         Assert.Equal(isRival, HasRival(Unmarked, Leased(["cart"], [], off)));
 
     [Theory]
+    [InlineData(true)]
+    [InlineData(false, "cart")]
+    public void A_switch_that_turns_a_type_on_allows_no_new_copies(bool isRival, params string[] next)
+    {
+        var off = Leased(["cart"], [], "cart", "stock");
+        var switching = new ApplicationView(off.Settings with { Next = next }, 2, [.. off.Silos.Values], off.Statuses);
+        Assert.Equal(isRival, HasRival(Unmarked, switching));
+    }
+
+    [Theory]
     [InlineData(true, true, 0, "Yield")]
     [InlineData(false, true, 0, "Wait")]
     [InlineData(true, false, 9, "Wait")]

@@ -1,11 +1,14 @@
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
 using MultiDc.Backup;
+using MultiDc.Grains;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
+using MultiDc.OrleansProviders.SecondClusters;
 using MultiDc.OrleansProviders.Tests.GlobalGrains;
 using MultiDc.OrleansProviders.Tests.Silos;
 using Orleans.Configuration;
+using Orleans.Storage;
 using static MultiDc.OrleansProviders.Tests.Support.Given;
 
 namespace MultiDc.OrleansProviders.Tests.SecondClusters;
@@ -97,6 +100,52 @@ public sealed class SecondClusterTests : ProviderTests
         Assert.Empty(west.Received.Activations);
     }
 
+    [Theory]
+    [InlineData(RejectionReason.QuotaExceeded)]
+    [InlineData(RejectionReason.LimitReached)]
+    [InlineData(RejectionReason.AccessDenied)]
+    public async Task A_cluster_whose_record_is_refused_runs_until_it_finds_another(RejectionReason reason)
+    {
+        await using var east = await StartAsync("east", faults: new() { OnWrite = Refuse });
+        await east.Grain("ada").SetAsync("tea");
+        Assert.Single(east.Log.Of(6395));
+
+        await using var west = await StartAsync("west");
+        await UntilAsync(() => IsStopping(east), east.Log.Warnings);
+        Assert.False(IsStopping(west));
+
+        WriteFault? Refuse(string keyspace, WriteOperation write) => IsOfRecord(write) ? WriteFault.Reject(reason) : null;
+    }
+
+    [Fact]
+    public async Task A_check_that_a_provider_has_canceled_is_repeated()
+    {
+        var faults = new ClientFaults();
+        faults.OnWrite = (_, write) => !IsOfRecord(write) ? null : WriteFault.Custom(_ =>
+        {
+            faults.OnWrite = null;
+            return Task.FromCanceled<WriteResult>(new(canceled: true));
+        });
+
+        await using var east = await StartAsync("east", faults: faults);
+
+        await east.Grain("ada").SetAsync("tea");
+        Assert.Equal(1, await Keyspace.CountAsync(Records));
+    }
+
+    [Theory]
+    [InlineData(typeof(IPersistentStateFactory), true)]
+    [InlineData(typeof(IGrainStorage), true)]
+    [InlineData(typeof(IGrainFactory), false)]
+    public void A_class_that_creates_its_states_at_run_time_is_stored(Type service, bool isStored)
+    {
+        var services = Silo(
+            silo => silo.Deploy(ShopGrains.Define("Shop", "ledger", parameter: service)).AddMultiDcGrainStorageAsDefault(),
+            "MultiDc:Application=shop");
+
+        Assert.Equal(isStored, new StoredPlaces(services).Find().Any(static place => place.Types.Unmarked.Contains("ledger")));
+    }
+
     [Fact]
     public async Task Marked_classes_run_in_several_clusters()
     {
@@ -160,6 +209,8 @@ public sealed class SecondClusterTests : ProviderTests
 
     private static void MakeGlobal(ISiloBuilder silo) =>
         silo.UseMultiDcGlobalGrains(static options => options.LeaseTime = TimeSpan.FromMinutes(5));
+
+    private static bool IsOfRecord(WriteOperation write) => write.Key.Span.StartsWith("shop/running/"u8);
 
     private static bool IsStopping(AppHost silo) =>
         silo.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping.IsCancellationRequested;
