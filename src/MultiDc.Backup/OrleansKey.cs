@@ -76,7 +76,7 @@ internal readonly record struct OrleansKey(OrleansKeyKind Kind, string Applicati
         [_, "owners" or "ticks" or "uploads" or "clusters" or "running", ['{', ..], ..] when isVersion1 => OrleansKeyKind.Owned,
         [_, "global", ['{', ..], "status", _] or [_, "searched" or "ticks"] when isVersion1 => OrleansKeyKind.Owned,
         [_, "index", _, "e" or "m" or "b", .., [.., '}']] when isVersion1 => OrleansKeyKind.Owned,
-        [_, "index", "workers" or "audits", _] when isJson => OrleansKeyKind.Owned,
+        [_, "index", "workers" or "audits", _] or [_, "index", "audits", _, _] when isJson => OrleansKeyKind.Owned,
         [_, "directory", _, _, ..] when isJson => OrleansKeyKind.Owned,
         [_, "state", .., [.., '}'], _, "holder"] or [_, "state", .., [.., '}'], _, _, "open"] when isVersion1 => OrleansKeyKind.Owned,
         [_, "state", ['{', ..], _, ..] => OrleansKeyKind.State,

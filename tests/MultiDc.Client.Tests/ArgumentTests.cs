@@ -218,7 +218,10 @@ public sealed class ArgumentTests : IDisposable
 
     // It has the tag of the text that arguments have.
     private DistributedLock NewLock() => new(
-        new(client, "orders", "group", new(MultiDcLocks.KeyOf("text"), "owner", new(1)), new(1), TimeSpan.FromSeconds(10)) { Keeper = new(time, null) },
+        new(client, "orders", "group", new(MultiDcLocks.KeyOf("text"), "owner", new(1)), new(1), TimeSpan.FromSeconds(10))
+        {
+            Keeper = new(time, null),
+        },
         "text", "text", new(1), time, static (_, _) => Never<WriteResult>(), static _ => { });
 
     private object? ArgumentFor(ParameterInfo parameter) => parameter switch

@@ -40,7 +40,7 @@ public sealed partial class WholeValueTests
         Assert.True(Back(new Strict(Names)).Names.TryGetValue("ADA", out _));
         Assert.True(Back(new { Names }).Names.TryGetValue("ADA", out _));
         Assert.True(Back(new Extensible(Names)).Names.TryGetValue("ADA", out _));
-        Assert.Contains("ADA", Back(new Box<ReadOnlySet<string>>(new(Names))).Content);
+        Assert.Contains("ADA", (ISet<string>)Back(new Box<ReadOnlySet<string>>(new(Names))).Content);
 
         Refused(Names, "another comparer");
         Refused(new List<HashSet<string>> { Names }, "[0] would come back with another comparer");

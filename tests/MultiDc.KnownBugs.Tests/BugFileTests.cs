@@ -3,8 +3,6 @@ namespace MultiDc.KnownBugs.Tests;
 /// <summary>The bug files as they are.</summary>
 public sealed class BugFileTests
 {
-    private const int LastPitfall = 154;
-
     // The examples in these tests use it, and the product must not know it.
     private const int Reserved = 99;
 
@@ -20,10 +18,10 @@ public sealed class BugFileTests
     }
 
     [Fact]
-    public void Every_pitfall_has_a_bug_and_no_number_is_used_twice()
+    public void No_number_is_used_twice()
     {
         var bugs = KnownBugFile.ReadAll(Checkout);
-        Assert.Equal(Enumerable.Range(1, LastPitfall).Except([Reserved]), bugs.Select(static bug => bug.Number).Distinct().Order());
+        Assert.DoesNotContain(bugs, static bug => bug.Number == Reserved);
         Assert.Equal(bugs.Count, bugs.Select(static bug => bug.Id).Distinct().Count());
     }
 

@@ -10,8 +10,10 @@ public sealed partial class OrleansBoundaryTests
     private static readonly string[] OtherReflection =
     [
         "MultiDc.Client/Values/",
+        "MultiDc.OrleansProviders/GlobalGrains/Following/GrainClasses.cs",
         "MultiDc.OrleansProviders/GrainStorage/Json/",
         "MultiDc.OrleansProviders/GrainStorage/Serialization/",
+        "MultiDc.OrleansProviders/Queries/Fingerprints/",
         "MultiDc.Server/Access/AccessRules.cs",
         "MultiDc.Server/Serving/DirectCall.cs",
     ];
