@@ -14,6 +14,7 @@ internal sealed partial class SiloRegistration(
     private readonly Lock gate = new();
     private Task? attempt;
     private volatile bool isStored;
+    private bool hasWarned;
 
     /// <summary>Completes when the silo is admitted. Callers share an attempt, and one that MultiDc has not served is repeated.</summary>
     /// <exception cref="OrleansConfigurationException">Another cluster runs. That is final.</exception>
@@ -21,7 +22,7 @@ internal sealed partial class SiloRegistration(
     {
         lock (gate)
         {
-            if (attempt is null or { Exception.InnerException: not (null or OrleansConfigurationException) })
+            if (attempt is null or { IsCanceled: true } or { Exception.InnerException: not (null or OrleansConfigurationException) })
             {
                 attempt = Task.Run(RegisterAsync, stop);
             }
@@ -40,7 +41,7 @@ internal sealed partial class SiloRegistration(
             {
                 await JoinAsync().ConfigureAwait(false);
                 await Task.Delay(RunningSilo.RenewalPeriod, records.Time, stop).ConfigureAwait(false);
-                if (!await TryRenewAsync(isAdmitted: true).ConfigureAwait(false))
+                if (!await TryKeepRecordAsync().ConfigureAwait(false))
                 {
                     lock (gate)
                     {
@@ -76,6 +77,10 @@ internal sealed partial class SiloRegistration(
         }
     }
 
+    // The shard is full, or the user may not write.
+    private static bool AllowsOnlyReads(MultiDcRejectedException refusal) =>
+        refusal.Reason is RejectionReason.QuotaExceeded or RejectionReason.LimitReached or RejectionReason.AccessDenied;
+
     private async Task RegisterAsync()
     {
         try
@@ -91,6 +96,24 @@ internal sealed partial class SiloRegistration(
         {
             await LeaveAsync(stop).ConfigureAwait(false);
             throw;
+        }
+        catch (MultiDcRejectedException refusal) when (AllowsOnlyReads(refusal))
+        {
+            // Other silos cannot see this one, so it repeats the search in place of each renewal.
+            await OutlastRivalsWithoutRecordAsync().ConfigureAwait(false);
+            if (!Interlocked.Exchange(ref hasWarned, true))
+            {
+                LogRefusedRecord(logger, records.Keyspace.Name, refusal.Message);
+            }
+        }
+    }
+
+    private async Task OutlastRivalsWithoutRecordAsync()
+    {
+        var search = newSearch();
+        while (!await search.StepAsync(key, stop).ConfigureAwait(false))
+        {
+            await Task.Delay(RivalSearch.Pause, records.Time, stop).ConfigureAwait(false);
         }
     }
 
@@ -110,6 +133,18 @@ internal sealed partial class SiloRegistration(
         return await TryRenewAsync(isAdmitted: true).ConfigureAwait(false);
     }
 
+    private async Task<bool> TryKeepRecordAsync()
+    {
+        try
+        {
+            return await TryRenewAsync(isAdmitted: true).ConfigureAwait(false);
+        }
+        catch (MultiDcRejectedException refusal) when (AllowsOnlyReads(refusal))
+        {
+            return false;
+        }
+    }
+
     private async Task<bool> TryRenewAsync(bool isAdmitted) =>
         (await records.Keyspace.BatchAsync([When.Exists(key)], [Put(isAdmitted)], stop).ConfigureAwait(false)).Succeeded;
 
@@ -118,4 +153,10 @@ internal sealed partial class SiloRegistration(
 
     [LoggerMessage(EventId = 6392, Message = "This silo's record in keyspace {Keyspace} was not updated: {Reason}")]
     private static partial void LogNotStored(ILogger logger, LogLevel level, string keyspace, string reason);
+
+    [LoggerMessage(
+        6395, LogLevel.Warning,
+        "Keyspace {Keyspace} refuses this silo's record, so another cluster of the application could start and make this one stop. "
+        + "Make room in the keyspace, or grant the permission: {Reason}")]
+    private static partial void LogRefusedRecord(ILogger logger, string keyspace, string reason);
 }
