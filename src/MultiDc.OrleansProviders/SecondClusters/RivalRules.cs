@@ -64,7 +64,7 @@ internal static class RivalRules
             }
         }
 
-        string[] StillOn(IEnumerable<string> types) => [.. types.Where(type => !view.Settings.IsOffByOperator(type))];
+        string[] StillOn(IEnumerable<string> types) => [.. types.Where(type => !AllowsCopies(view.Settings, type))];
     }
 
     /// <param name="rival">The rival as it is now.</param>
@@ -85,6 +85,10 @@ internal static class RivalRules
 
         return rival.Record is null ? RivalVerdict.Yield : RivalVerdict.Remove;
     }
+
+    // The operator has looked for silos without global grains before the switch began.
+    private static bool AllowsCopies(GlobalSettings settings, string type) =>
+        settings.IsOffByOperator(type) && (settings with { Off = settings.Next ?? settings.Off }).IsOffByOperator(type);
 
     // A later candidate waits for this silo. A former process at this silo's port has ended.
     private static bool CanIgnore(StoredSilo self, StoredSilo other) =>
