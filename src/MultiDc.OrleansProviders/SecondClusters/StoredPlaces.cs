@@ -1,3 +1,4 @@
+using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using MultiDc.OrleansProviders.GlobalGrains;
@@ -36,7 +37,9 @@ internal sealed class StoredPlaces(IServiceProvider services)
 
     private IEnumerable<MultiDcProviderOptions> PlacesOf(Type grain)
     {
-        foreach (var storage in states.Of(grain).Select(state => FindStorage(state.Storage)).OfType<MultiDcProviderOptions>())
+        var names = states.Of(grain).Select(static state => state.Storage)
+            .Concat(grain.GetConstructors().SelectMany(static one => one.GetParameters()).SelectMany(StoragesOf));
+        foreach (var storage in names.Select(FindStorage).OfType<MultiDcProviderOptions>())
         {
             yield return storage;
         }
@@ -48,6 +51,24 @@ internal sealed class StoredPlaces(IServiceProvider services)
             var storage = FindStorage(ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME);
             yield return storage is not null && ApplicationOf(storage) == ApplicationOf(reminders) ? storage : reminders;
         }
+    }
+
+    // With these services, a class can create states that it does not declare.
+    private IEnumerable<string> StoragesOf(ParameterInfo parameter)
+    {
+        if (parameter.ParameterType == typeof(IGrainStorage))
+        {
+            var name = parameter.GetCustomAttribute<FromKeyedServicesAttribute>()?.Key as string;
+            return [name ?? ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME];
+        }
+
+        if (parameter.ParameterType != typeof(IPersistentStateFactory))
+        {
+            return [];
+        }
+
+        return services.GetServices<IConfigurationValidator>().OfType<ProviderValidator>()
+            .Where(static provider => provider.Options is MultiDcStorageOptions).Select(static provider => provider.Name);
     }
 
     private MultiDcStorageOptions? FindStorage(string name) =>
