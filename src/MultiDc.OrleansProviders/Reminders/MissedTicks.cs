@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using MultiDc.Client;
@@ -26,6 +27,9 @@ internal sealed partial class MissedTicks(IServiceProvider services, OpenTicks o
     // A first tick that is due this soon after its registration may be over before Orleans has started its timer.
     private static readonly TimeSpan TimerStartTime = TimeSpan.FromSeconds(1);
 
+    // A hosted service may never finish starting.
+    private static readonly TimeSpan StartupPatience = TimeSpan.FromMinutes(1);
+
     private readonly SemaphoreSlim slots = new(MaxTicksAtOnce);
     private MembershipVersion? membership;
     private long? sweptAt;
@@ -43,6 +47,10 @@ internal sealed partial class MissedTicks(IServiceProvider services, OpenTicks o
     private DateTime Now => Time.GetUtcNow().UtcDateTime;
 
     private TimeSpan RefreshPeriod => services.GetRequiredService<IOptions<ReminderOptions>>().Value.RefreshReminderListPeriod;
+
+    // A handler that needs the result of a startup task would throw, and its tick would not be repeated.
+    private Task Startup =>
+        field ??= Task.Delay(StartupPatience, Time, services.GetRequiredService<IHostApplicationLifetime>().ApplicationStarted);
 
     // Outside the reminder service, a call would need no claim.
     private bool IsInReminderService => services.GetRequiredService<IGrainContextAccessor>().GrainContext is IReminderService
@@ -146,6 +154,7 @@ internal sealed partial class MissedTicks(IServiceProvider services, OpenTicks o
         var beganAt = Time.GetTimestamp();
         var beganIn = membership;
         var since = await ReadHorizonAsync(Now);
+        await Startup.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         var checksAtOnce = Math.Clamp(rows.Length / RoundTrips, MinChecksAtOnce, MaxChecksAtOnce);
         foreach (var chunk in rows.Where(row => FindDoubtfulTick(row) is not null).Chunk(checksAtOnce))
         {
