@@ -98,8 +98,9 @@ public static class MultiDcReminderExtensions
     private static TimeProvider TimeOf(IServiceProvider services) =>
         BootClock.For(services.GetService<TimeProvider>() ?? TimeProvider.System);
 
+    // An idle silo reads it at each refresh, and calls with priority start no trace.
     private static TickHorizon CreateHorizon(IServiceProvider services) => new(
-        new(services, services.GetRequiredService<IOptions<MultiDcReminderTableOptions>>().Value),
+        new(services, services.GetRequiredService<IOptions<MultiDcReminderTableOptions>>().Value) { Queue = QueueKind.Priority },
         services.GetRequiredService<ILogger<TickHorizon>>());
 
     private static TickClaims CreateClaims(IServiceProvider services)
