@@ -101,7 +101,7 @@ internal sealed class FactFinder(
         try
         {
             // Passwords are often in the environment.
-            var overridden = RunConfiguration.Override(new ConfigurationBuilder().AddConfiguration(file), Settings);
+            var overridden = RunConfiguration.Override(new ConfigurationBuilder().Add(new NonEmptySettings(file)), Settings);
             var (options, silo) = SiloConfiguration.Read(overridden);
             SiloCredential? credential =
                 options.SiloKey.Length > 0 ? SiloAuthenticator.CredentialOf(options.ClusterId, options.SiloKey) : null;

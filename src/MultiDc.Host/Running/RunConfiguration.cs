@@ -77,7 +77,7 @@ internal sealed record RunConfiguration(IConfiguration Values, IReadOnlyList<str
         var builder = new ConfigurationBuilder().AddInMemoryCollection(Defaults);
         foreach (var path in files)
         {
-            builder.AddConfiguration(ConfigurationFile.Read(path));
+            builder.Add(new NonEmptySettings(ConfigurationFile.Read(path)));
         }
 
         return new(Override(builder, settings), sources);
@@ -90,8 +90,8 @@ internal sealed record RunConfiguration(IConfiguration Values, IReadOnlyList<str
         var last = settings.GroupBy(static s => s.Key, StringComparer.OrdinalIgnoreCase).Select(static same => same.Last());
         var overrides = new ConfigurationBuilder().AddEnvironmentVariables(EnvironmentPrefix).AddInMemoryCollection(last).Build();
 
-        // AddConfiguration takes an empty value for none, so a script's unset variable cannot turn security off. It may close a port.
-        return files.AddConfiguration(overrides)
+        // The only thing that an empty value may do is to close a port.
+        return files.Add(new NonEmptySettings(overrides))
             .AddInMemoryCollection(
                 last.Where(static one => one.Key.ToUpperInvariant() is "WEB:ADDRESS" or "CONSULAPI:ADDRESS" or "DNS:ADDRESS"))
             .Build();

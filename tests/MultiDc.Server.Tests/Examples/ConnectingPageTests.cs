@@ -137,6 +137,7 @@ public sealed class ConnectingPageTests(ConnectingPageTests.TwoSystems systems) 
             settings = Markdown.Blocks(Repository.Read("docs/develop/connecting.md"), "json")[0]
                 .Replace("east.example:30000", shop).Replace("west.example:30000", $"{silent.LocalEndPoint}")
                 .Replace("vault.example:30000", $"{archive};Timeout=60")
+                .Replace(";CaFile=shop/ca.pem;CertificateFile=shop/app.pem", "")
                 .Replace("certs/ca.pem", certificates.CaFile).Replace("certs/app.pem", certificates.OfClient("app"));
             Assert.DoesNotContain(".example", settings);
             await Task.WhenAll(silos.Select(static silo => silo.StartAsync()));

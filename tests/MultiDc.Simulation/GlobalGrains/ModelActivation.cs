@@ -112,7 +112,7 @@ internal sealed class ModelActivation : IGrainContext
             reason = deactivationReason;
             deactivatingSince = world.Now;
             world.Note("Deactivating", this, deactivationReason.Description);
-            barrier = Silo.Get<ReadPermits>().EndReadsAsync(Ownership);
+            barrier = IsCopy ? Task.CompletedTask : Silo.Get<ReadPermits>().EndReadsAsync(Ownership);
             Silo.Clock.Post(TimeSpan.Zero, () => world.Watch(DeactivateAsync()));
         }
     }

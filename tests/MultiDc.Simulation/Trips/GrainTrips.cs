@@ -14,6 +14,7 @@ internal sealed class GrainTrips(TextWriter output)
         HasDrains = false,
         HasSwitches = false,
         HasMigrations = false,
+        MonitoringClusters = 3,
         Latency = TripsCommand.Latency,
     };
 
