@@ -14,7 +14,7 @@ internal sealed class GrainTrips(TextWriter output)
         HasDrains = false,
         HasSwitches = false,
         HasMigrations = false,
-        MonitoringClusters = 3,
+        MonitoringClusters = 2,
         Latency = TripsCommand.Latency,
     };
 
