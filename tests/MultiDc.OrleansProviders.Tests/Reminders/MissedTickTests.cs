@@ -289,7 +289,7 @@ public sealed class MissedTickTests : ProviderTests
     {
         World.KeepClasses(silo, typeof(DeadlineGrain));
         cluster ??= $"{Guid.NewGuid():N}";
-        silo.Configure<ClusterOptions>(options => options.ClusterId = cluster)
+        silo.Configure<ClusterOptions>(options => options.ClusterId = cluster).WithClusterGrains()
             .UseMultiDcClustering()
             .UseMultiDcReminderService((MultiDcReminderTableOptions options) =>
             {
