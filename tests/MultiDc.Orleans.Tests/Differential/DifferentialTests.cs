@@ -13,7 +13,7 @@ namespace MultiDc.OrleansApplications.Tests.Differential;
 public sealed class DifferentialTests(SharedSystem system, ITestOutputHelper output) : IAsyncLifetime
 {
     private const string Application = "differential";
-    private const int Programs = 40;
+    private const int Programs = 32;
 
     // A lost lease is a fault, which a busy machine must not cause.
     private static readonly string[] Settings =

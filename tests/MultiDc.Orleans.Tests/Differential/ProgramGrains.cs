@@ -5,20 +5,25 @@ using Orleans.Streams.Core;
 
 namespace MultiDc.OrleansApplications.Tests.Differential;
 
-/// <summary>Work that runs after its call has returned leaves a mark, so that a program can wait for it.</summary>
-public interface IProgramGrain : IGrainWithStringKey
+public interface ISumGrain : IGrainWithStringKey
 {
     Task<int> AddAsync(int amount, bool store);
-
-    Task<int> AddToAsync(IProgramGrain other, int amount);
 
     [ReadOnly]
     Task<int> GetSumAsync();
 
+    Task<string> GetClusterAsync();
+}
+
+public interface IPurseGrain : ISumGrain;
+
+/// <summary>Work that runs after its call has returned leaves a mark, so that a program can wait for it.</summary>
+public interface IProgramGrain : ISumGrain
+{
+    Task<int> AddToAsync(IProgramGrain other, int amount);
+
     [AlwaysInterleave]
     Task<string[]> GetMarksAsync();
-
-    Task<string> GetClusterAsync();
 
     Task<string> DescribeContextAsync(IProgramGrain? next);
 
@@ -73,11 +78,8 @@ public sealed class ProgramState
 [GenerateSerializer]
 public sealed class ProgramException(string message) : Exception(message);
 
-/// <summary>Has only its state, which is not always stored, and timers.</summary>
-public abstract class ProgramGrain : Grain<ProgramState>, IProgramGrain, IRemindable
+public abstract class SumGrain(ILocalSiloDetails silo) : Grain<ProgramState>, ISumGrain
 {
-    public const string StreamProvider = "events";
-
     public async Task<int> AddAsync(int amount, bool store)
     {
         State.Sum += amount;
@@ -89,13 +91,22 @@ public abstract class ProgramGrain : Grain<ProgramState>, IProgramGrain, IRemind
         return State.Sum;
     }
 
-    public Task<int> AddToAsync(IProgramGrain other, int amount) => other.AddAsync(amount, store: true);
-
     public Task<int> GetSumAsync() => Task.FromResult(State.Sum);
 
-    public Task<string[]> GetMarksAsync() => Task.FromResult(State.Marks.ToArray());
+    public Task<string> GetClusterAsync() => Task.FromResult(silo.ClusterId);
+}
 
-    public Task<string> GetClusterAsync() => Task.FromResult(ServiceProvider.GetRequiredService<ILocalSiloDetails>().ClusterId);
+/// <summary>Has only its state, so it can follow its callers whenever that is stored.</summary>
+public sealed class PurseGrain(ILocalSiloDetails silo) : SumGrain(silo), IPurseGrain;
+
+/// <summary>Also has timers and reminders.</summary>
+public abstract class ProgramGrain(ILocalSiloDetails silo) : SumGrain(silo), IProgramGrain, IRemindable
+{
+    public const string StreamProvider = "events";
+
+    public Task<int> AddToAsync(IProgramGrain other, int amount) => other.AddAsync(amount, store: true);
+
+    public Task<string[]> GetMarksAsync() => Task.FromResult(State.Marks.ToArray());
 
     public async Task<string> DescribeContextAsync(IProgramGrain? next)
     {
@@ -174,11 +185,11 @@ public abstract class ProgramGrain : Grain<ProgramState>, IProgramGrain, IRemind
     }
 }
 
-public sealed class LedgerGrain : ProgramGrain, ILedgerGrain;
+public sealed class LedgerGrain(ILocalSiloDetails silo) : ProgramGrain(silo), ILedgerGrain;
 
 /// <summary>Also consumes a stream.</summary>
 [ImplicitStreamSubscription(Namespace)]
-public sealed class ListenerGrain : ProgramGrain, IListenerGrain, IStreamSubscriptionObserver
+public sealed class ListenerGrain(ILocalSiloDetails silo) : ProgramGrain(silo), IListenerGrain, IStreamSubscriptionObserver
 {
     public const string Namespace = "programs";
 
@@ -187,7 +198,7 @@ public sealed class ListenerGrain : ProgramGrain, IListenerGrain, IStreamSubscri
 }
 
 /// <summary>Also has a counter and observers, which exist only in memory.</summary>
-public sealed class RoomGrain : ProgramGrain, IRoomGrain
+public sealed class RoomGrain(ILocalSiloDetails silo) : ProgramGrain(silo), IRoomGrain
 {
     private readonly List<IRoomObserver> observers = [];
     private int remembered;

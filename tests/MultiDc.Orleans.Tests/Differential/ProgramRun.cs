@@ -38,6 +38,7 @@ internal sealed class ProgramRun(string key, IReadOnlyList<IClusterClient> calle
             return Task.CompletedTask;
         });
 
+        await callers[0].GetGrain<IPurseGrain>(key).AddAsync(1, store: true);
         var trace = new List<string>();
         foreach (var (index, step) in steps.Index())
         {
@@ -114,7 +115,9 @@ internal sealed class ProgramRun(string key, IReadOnlyList<IClusterClient> calle
             case Operation.Announce:
                 return string.Join(", ", await room.AnnounceAsync(mark));
             case Operation.Burst or Operation.BurstWithoutStoring:
-                return $"{await BurstAsync(grain, store: step.Operation == Operation.Burst)}";
+                var store = step.Operation == Operation.Burst;
+                var sums = await Task.WhenAll(BurstAsync(grain, store), BurstAsync(caller.GetGrain<IPurseGrain>(key), store));
+                return string.Join(" and ", sums);
             case Operation.Settle:
                 return await SettleAsync(caller);
             default:
@@ -189,7 +192,7 @@ internal sealed class ProgramRun(string key, IReadOnlyList<IClusterClient> calle
         return mark;
     }
 
-    private async Task<int> BurstAsync(IProgramGrain grain, bool store)
+    private async Task<int> BurstAsync(ISumGrain grain, bool store)
     {
         var before = await grain.GetClusterAsync();
         for (var i = 0; i < BurstCalls; i++)
@@ -198,7 +201,11 @@ internal sealed class ProgramRun(string key, IReadOnlyList<IClusterClient> calle
             await Task.Delay(Pause);
         }
 
-        HasMovedGrain = await grain.GetClusterAsync() != before;
+        if (await grain.GetClusterAsync() != before)
+        {
+            HasMovedGrain = true;
+        }
+
         return await grain.GetSumAsync();
     }
 
