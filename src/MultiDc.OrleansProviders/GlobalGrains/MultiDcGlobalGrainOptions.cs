@@ -98,6 +98,9 @@ public sealed class MultiDcGlobalGrainOptions : MultiDcProviderOptions
     /// <summary>Lets tests cut the links to a cluster.</summary>
     internal Func<string, bool> Reaches { get; set; } = static _ => true;
 
+    /// <summary>The calls that this silo routes at once. One-way calls count only until they have been sent.</summary>
+    internal int MaxOpenCalls { get; set; } = 200_000;
+
     /// <summary>The unanswered calls from other silos. As objects they take about three times their bytes.</summary>
     internal long MaxReceivedBytes { get; set; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 16;
 }

@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using System.Reflection;
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using MultiDc.OrleansProviders.GlobalGrains.Following;
 using Orleans.Placement;
@@ -28,10 +30,18 @@ public sealed class FollowPolicyTests : ProviderTests
     [Theory]
     [InlineData(typeof(InheritingBidGrain))]
     [InlineData(typeof(Plain<string>))]
+    [InlineData(typeof(FanningOut))]
     public void A_typical_class_may_follow(Type grain)
     {
         Assert.Null(GrainClasses.FindDoubt(grain));
         Assert.Equal(FollowPolicy.IfNothingIsLost, MemoryOf(follow: null, isApplication: true).PolicyOf(grain));
+    }
+
+    [Fact]
+    public void A_class_that_is_compiled_with_runtime_async_may_follow()
+    {
+        Assert.Null(typeof(RuntimeAsync).GetMethod(nameof(RuntimeAsync.SaveAsync))!.GetCustomAttribute<AsyncStateMachineAttribute>());
+        Assert.Null(GrainClasses.FindDoubt(typeof(RuntimeAsync)));
     }
 
     [Theory]
@@ -44,6 +54,10 @@ public sealed class FollowPolicyTests : ProviderTests
     [InlineData(typeof(Timing), "RegisterGrainTimer")]
     [InlineData(typeof(Discarding), "the task of SaveLaterAsync")]
     [InlineData(typeof(Ignoring), "the task of SaveLaterAsync")]
+    [InlineData(typeof(Configuring), "the task of SaveLaterAsync")]
+    [InlineData(typeof(NotWaiting), "the task of SaveLaterAsync")]
+    [InlineData(typeof(Scattering), "the task of ToList")]
+    [InlineData(typeof(Racing), "the task of Select")]
     [InlineData(typeof(TimingOut), "the task of SaveLaterAsync")]
     [InlineData(typeof(WithAsyncVoid), "Save may leave")]
     [InlineData(typeof(Listening), "add_ProcessExit")]
@@ -124,6 +138,29 @@ public sealed class FollowPolicyTests : ProviderTests
         }
     }
 
+    private sealed class FanningOut : Stored
+    {
+        public async Task SaveAsync()
+        {
+            await Task.WhenAll(State.Bidders.Select(bidder => GrainFactory.GetGrain<IBidGrain>(bidder).BidAsync()));
+            var saves = State.Bidders.Select(_ => SaveLaterAsync()).ToList();
+            await Task.WhenAll(saves);
+        }
+    }
+
+    private sealed class RuntimeAsync : Stored
+    {
+        [RuntimeAsyncMethodGeneration(true)]
+        public async Task<int> SaveAsync()
+        {
+            await SaveLaterAsync();
+            await WriteStateAsync().ConfigureAwait(true);
+            return await CountAsync() + 1;
+        }
+
+        private ValueTask<int> CountAsync() => ValueTask.FromResult(State.Bidders.Count);
+    }
+
     private sealed class Stateless : Grain;
 
     [Immovable]
@@ -180,6 +217,26 @@ public sealed class FollowPolicyTests : ProviderTests
     private sealed class Ignoring : Stored
     {
         public void Start() => SaveLaterAsync().Ignore();
+    }
+
+    private sealed class Configuring : Stored
+    {
+        public void Start() => SaveLaterAsync().ConfigureAwait(true);
+    }
+
+    private sealed class NotWaiting : Stored
+    {
+        public void Start() => SaveLaterAsync().GetAwaiter();
+    }
+
+    private sealed class Scattering : Stored
+    {
+        public void Start() => _ = State.Bidders.Select(_ => SaveLaterAsync()).ToList();
+    }
+
+    private sealed class Racing : Stored
+    {
+        public async Task StartAsync() => await Task.WhenAny(State.Bidders.Select(_ => SaveLaterAsync()));
     }
 
     private sealed class TimingOut : Stored

@@ -8,6 +8,7 @@ using MultiDc.OrleansProviders.GlobalGrains.Relay;
 using MultiDc.OrleansProviders.OrleansInternals;
 using MultiDc.OrleansProviders.Tests.SharedState;
 using Orleans.Configuration;
+using Orleans.Runtime.Messaging;
 using Orleans.Serialization.Invocation;
 using Orleans.Transactions;
 
@@ -109,6 +110,23 @@ public sealed class RelayTests(World world) : WorldTests(world)
         GC.KeepAlive(observer);
     }
 
+    // A silo that hosts MultiDc calls observers in this way.
+    [Fact]
+    public async Task A_silo_does_not_retry_an_observer_that_has_thrown_a_rejection()
+    {
+        var observer = new FailingObserver(World.Notes, Key);
+        var reference = World["us"].Grains.CreateObjectReference<ITallyObserver>(observer);
+        await Assert.ThrowsAsync<ConnectionFailedException>(reference.AskAsync);
+        var target = (GrainReference)reference;
+        var call = new RelayedCall { Target = target.GrainId, Interface = target.InterfaceType, Request = World.LastQuestion! };
+
+        await Assert.ThrowsAsync<ConnectionFailedException>(
+            () => Service<ClusterDelivery>("us").SendToSiloAsync(call.Begin(TimeSpan.FromMinutes(1), default)));
+
+        Assert.Equal(2, World.Notes[Key, "asked"]);
+        GC.KeepAlive(observer);
+    }
+
     [Fact]
     public Task A_client_cannot_announce_the_shutdown_of_a_silo() => Assert.ThrowsAsync<UnauthorizedAccessException>(
         () => Service<IGrainFactory>("client").GetGrain<IHandoverGrain>(Guid.NewGuid()).FinishCallsAsync(World["us"].Address));
@@ -142,6 +160,35 @@ public sealed class RelayTests(World world) : WorldTests(world)
         await Task.Delay(2500);
         await Task.WhenAll(busy, Tally("us").GoOnAsync());
         Assert.Equal(1, await Tally("us").GetAsync());
+    }
+
+    [Fact]
+    public async Task One_way_calls_that_wait_at_a_slow_grain_do_not_keep_other_calls_out()
+    {
+        const int Limit = 5;
+        var options = Service<IOptions<MultiDcGlobalGrainOptions>>("asia").Value;
+        var other = Tally("asia", $"us/{Key}");
+        await Task.WhenAll(Tally("us").GetAsync(), other.GetAsync());
+        await Tally("asia").GetAsync();
+        var (busy, usual) = (Tally("us").WaitAsync(default), options.MaxOpenCalls);
+        await UntilNotedAsync("waits");
+        options.MaxOpenCalls = Limit;
+        try
+        {
+            for (var sent = 1; sent <= 2 * Limit; sent++)
+            {
+                await Tally("asia").AddOneWayAsync();
+                Assert.Equal(sent, await other.AddAsync());
+            }
+        }
+        finally
+        {
+            options.MaxOpenCalls = usual;
+            World.Notes.GateOf(Key).SetResult();
+        }
+
+        await busy;
+        await World.UntilAsync(async () => await Tally("us").GetAsync() == 2 * Limit);
     }
 
     [Theory, MemberData(nameof(Callers))]
@@ -359,5 +406,16 @@ public sealed class RelayTests(World world) : WorldTests(world)
         public Task<string> AskAsync() => Task.FromResult("here");
 
         public void Tell() => told();
+    }
+
+    private sealed class FailingObserver(Notes notes, string key) : ITallyObserver
+    {
+        public Task<string> AskAsync()
+        {
+            notes.Add(key, "asked");
+            throw new ConnectionFailedException("A nested call has failed.");
+        }
+
+        public void Tell() => notes.Add(key, "told");
     }
 }

@@ -48,6 +48,9 @@ public sealed class World : IAsyncLifetime
     /// <summary>The request of the last call that waits at its gate, as its grain got it.</summary>
     public IInvokable? LastWait { get; private set; }
 
+    /// <summary>The request of the last question to an observer.</summary>
+    public IInvokable? LastQuestion { get; private set; }
+
     internal ApplicationOrders Orders => new(Keyspace, "app");
 
     internal SteppedNetwork Network { get; } = new();
@@ -178,6 +181,11 @@ public sealed class World : IAsyncLifetime
         if (call.MethodName == nameof(ITallyGrain.WaitAsync))
         {
             LastWait = call.Request;
+        }
+
+        if (call.MethodName == nameof(ITallyObserver.AskAsync))
+        {
+            LastQuestion = call.Request;
         }
 
         return call.Invoke();

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Options;
 using MultiDc.Client;
 using MultiDc.OrleansProviders.GlobalGrains.Caching;
 using MultiDc.OrleansProviders.GlobalGrains.Core;
@@ -13,10 +14,8 @@ namespace MultiDc.OrleansProviders.GlobalGrains.Relay;
 /// </summary>
 internal sealed class CallRouter(
     LocalSilo silo, GlobalActivations activations, Claims claims, OwnerHints hints, IClusterDelivery delivery, CallReceiver receiver,
-    IRelayLinks links, ReadCache cache, GlobalGrainMetrics metrics)
+    IRelayLinks links, ReadCache cache, IOptions<MultiDcGlobalGrainOptions> options, GlobalGrainMetrics metrics)
 {
-    public const int MaxOpenCalls = 200_000;
-
     // Callers of a silo that has died wait for the end of its lease. They need not read its claims all the time.
     private const int AttemptsPerLookup = 16;
 
@@ -65,9 +64,9 @@ internal sealed class CallRouter(
         metrics.OpenCalls.Add(1);
         try
         {
-            if (Interlocked.Increment(ref openCalls) > MaxOpenCalls)
+            if (Interlocked.Increment(ref openCalls) > options.Value.MaxOpenCalls)
             {
-                throw Refuse(call, $"{MaxOpenCalls} calls are open in this silo");
+                throw Refuse(call, $"{options.Value.MaxOpenCalls} calls are open in this silo");
             }
 
             if (call.Cluster is { } cluster)
