@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Reflection;
 using System.Reflection.Emit;
 using System.Runtime.CompilerServices;
@@ -46,6 +47,10 @@ internal sealed class GrainCode(Type grain, Type[] declarations)
 
     private static bool IsTask(Type? type) => type is not null && TaskTypes.Contains(GrainClasses.DefinitionOf(type));
 
+    // A query such as Select starts a task for each item.
+    private static bool IsSequenceOfTasks(Type? type) =>
+        type?.IsAssignableTo(typeof(IEnumerable)) == true && (IsTask(type.GetElementType()) || type.GenericTypeArguments.Any(IsTask));
+
     private static bool IsGrainInterface(Type type) => type.IsInterface && type.IsAssignableTo(typeof(IAddressable));
 
     private static bool IsAwaitedOrReturned(Instruction call, Dictionary<int, Instruction> body)
@@ -54,23 +59,29 @@ internal sealed class GrainCode(Type grain, Type[] declarations)
         for (var step = 0; step < LongestWayToAwait; step++)
         {
             next = body[next.Next];
-            if (next.Member is { Name: nameof(Task.GetAwaiter) or nameof(Task.ConfigureAwait) or nameof(ValueTask.AsTask) })
+            if (next.Member is { Name: nameof(Task.GetAwaiter) })
             {
-                return true;
+                return body[next.Next].Code != OpCodes.Pop;
             }
 
-            if (!KeepsTaskAtHand(next.Code))
+            if (!KeepsTaskAtHand(next))
             {
-                return next.Code == OpCodes.Ret;
+                // With the feature runtime-async, an await is a call of that class.
+                return next.Code == OpCodes.Ret || next.Member?.DeclaringType == typeof(AsyncHelpers) || PassesTaskOn(next.Member);
             }
         }
 
         return false;
     }
 
-    // These jump, move the task through a local variable, or load the argument of ConfigureAwait.
-    private static bool KeepsTaskAtHand(OpCode code) => code.FlowControl == FlowControl.Branch
-        || code.Name!.Split('.')[0] is "nop" or "stloc" or "ldloc" or "ldloca" or "ldc";
+    // These jump, move the task through a local variable, or configure its await.
+    private static bool KeepsTaskAtHand(Instruction instruction) => instruction.Code.FlowControl == FlowControl.Branch
+        || instruction.Code.Name!.Split('.')[0] is "nop" or "stloc" or "ldloc" or "ldloca" or "ldc"
+        || instruction.Member is { Name: nameof(Task.ConfigureAwait) };
+
+    // The results of these are checked in their turn.
+    private static bool PassesTaskOn(MemberInfo? member) =>
+        member is { Name: nameof(ValueTask.AsTask) or nameof(Task.WhenAll) or nameof(Enumerable.ToList) or nameof(Enumerable.ToArray) };
 
     private string? FindDoubt(MethodBase method, Instruction instruction, Dictionary<int, Instruction> body)
     {
@@ -86,8 +97,8 @@ internal sealed class GrainCode(Type grain, Type[] declarations)
         }
 
         var result = (callee as MethodInfo)?.ReturnType;
-        if (callee.DeclaringType == typeof(AsyncVoidMethodBuilder) || (IsTask(result) && !IsAwaitedOrReturned(instruction, body)
-            && !IsGrainInterface(callee.DeclaringType!)))
+        var startsTasks = (IsTask(result) || IsSequenceOfTasks(result)) && !IsGrainInterface(callee.DeclaringType!);
+        if (callee.DeclaringType == typeof(AsyncVoidMethodBuilder) || (startsTasks && !IsAwaitedOrReturned(instruction, body)))
         {
             return $"may leave the task of {callee.Name} running";
         }
