@@ -126,6 +126,8 @@ internal sealed class ClusterDelivery(IServiceProvider services, Type runtimeTyp
     /// <summary>Lets a silo's relay grain route the call of a client, or make a call to an observer.</summary>
     public async Task<Response> SendToSiloAsync(RelayedCall call)
     {
+        // A silo has no gateway, and serializes nothing for its own relay. The observer itself may have thrown what looks like a rejection.
+        var isClient = Silo is null;
         var relay = RelayFor(call.Target);
         var search = (call.Remaining < Messaging.ResponseTimeout ? call.Remaining : Messaging.ResponseTimeout) * GatewaySearchShare;
         var reserve = call.Remaining - search;
@@ -138,13 +140,13 @@ internal sealed class ClusterDelivery(IServiceProvider services, Type runtimeTyp
                 return request.Response!;
             }
             catch (OrleansException rejection) when (rejection is ConnectionFailedException or OrleansMessageRejectionException
-                && !request.WasSerialized && call.Remaining > reserve)
+                && isClient && !request.WasSerialized && call.Remaining > reserve)
             {
                 // Orleans has dropped the message. It reloads its list when the last gateway that it knows is gone, but does not wait.
                 await Task.Delay(GatewayPause, TimeProvider.System, call.Cancellation).ConfigureAwait(false);
             }
             catch (OrleansException rejection)
-                when (OrleansTypes.IsUnplaced(rejection, relay.GrainId) || OrleansGateways.IsRejectedByStoppingSilo(rejection))
+                when (OrleansTypes.IsUnplaced(rejection, relay.GrainId) || (isClient && OrleansGateways.IsRejectedByStoppingSilo(rejection)))
             {
                 // The gateway is stopping, and has not passed the call to any relay grain.
                 if (call.Remaining <= reserve)
