@@ -20,6 +20,7 @@ internal sealed class CallRouter(
     private const int AttemptsPerLookup = 16;
 
     private int openCalls;
+    private int sentOneWayCalls;
 
     public bool HasOpenCalls => Volatile.Read(ref openCalls) > 0;
 
@@ -64,7 +65,7 @@ internal sealed class CallRouter(
         metrics.OpenCalls.Add(1);
         try
         {
-            if (Interlocked.Increment(ref openCalls) > options.Value.MaxOpenCalls)
+            if (Interlocked.Increment(ref openCalls) - Volatile.Read(ref sentOneWayCalls) > options.Value.MaxOpenCalls)
             {
                 throw Refuse(call, $"{options.Value.MaxOpenCalls} calls are open in this silo");
             }
@@ -101,7 +102,7 @@ internal sealed class CallRouter(
 
             call.Sender = silo.Lease?.Record.Id;
             var sentAt = silo.Time.GetTimestamp();
-            var attempt = await FollowAsync(route, call, cacheKey);
+            var attempt = await (call.IsOneWay ? FollowOneWayAsync(route, call) : FollowAsync(route, call, cacheKey));
             if (attempt.Response is { } response)
             {
                 // An activation in this silo needs no hint, and one could outlast it.
@@ -149,6 +150,20 @@ internal sealed class CallRouter(
         Route.Refuse refusal => throw Refuse(call, refusal.Reason),
         _ => receiver.FollowAsync(route, call),
     };
+
+    // No timeout ends its wait at the grain, so the backlog of one slow grain would keep all other calls out.
+    private async Task<Attempt> FollowOneWayAsync(Route route, RelayedCall call)
+    {
+        Interlocked.Increment(ref sentOneWayCalls);
+        try
+        {
+            return await FollowAsync(route, call, cacheKey: null);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref sentOneWayCalls);
+        }
+    }
 
     private Task<Attempt> SendAsync(SiloRecord peer, FrameKind kind, RelayedCall call) =>
         peer.Id == silo.Lease?.Record.Id ? receiver.ReceiveAsync(kind, call) : links.SendAsync(peer, kind, call);
