@@ -14,6 +14,7 @@ internal static class OrleansActivations
     private const string ActivationName = "Orleans.Runtime.ActivationData";
 
     private static readonly NamedType Activation = Package.Declare(ActivationName);
+    private static readonly NamedMember Gate = Activation.Value<Lock>("_lock");
     private static readonly NamedMember Timers = Activation.Value<IReadOnlyCollection<IGrainTimer>>("Timers");
     private static readonly NamedMember KeepAliveUntil = Activation.Value<DateTime>("KeepAliveUntil");
     private static readonly NamedMember GrainRuntime = Activation.Value<IGrainRuntime>("GrainRuntime");
@@ -39,8 +40,7 @@ internal static class OrleansActivations
 
     public static bool HasTimers(IGrainContext grain)
     {
-        // Orleans guards the members of an activation with the activation's own lock.
-        lock (grain)
+        lock (Gate.Get<Lock>(grain))
         {
             return Timers.Get<IReadOnlyCollection<IGrainTimer>?>(grain) is { Count: > 0 };
         }
@@ -49,7 +49,7 @@ internal static class OrleansActivations
     /// <summary>The components that were set for this activation, including its grain extensions.</summary>
     public static object[] ComponentsOf(IGrainContext grain)
     {
-        lock (grain)
+        lock (Gate.Get<Lock>(grain))
         {
             return Extras.Get<IDictionary?>(grain) is { } extras ? [.. extras.Keys.OfType<Type>().Select(key => extras[key]!)] : [];
         }
