@@ -145,8 +145,8 @@ internal sealed class ClusterDelivery(IServiceProvider services, Type runtimeTyp
                 // Orleans has dropped the message. It reloads its list when the last gateway that it knows is gone, but does not wait.
                 await Task.Delay(GatewayPause, TimeProvider.System, call.Cancellation).ConfigureAwait(false);
             }
-            catch (OrleansException rejection)
-                when (OrleansTypes.IsUnplaced(rejection, relay.GrainId) || (isClient && OrleansGateways.IsRejectedByStoppingSilo(rejection)))
+            catch (OrleansException rejection) when (OrleansTypes.IsUnplaced(rejection, relay.GrainId)
+                || (isClient && OrleansGateways.IsRejectedByStoppingSilo(rejection)))
             {
                 // The gateway is stopping, and has not passed the call to any relay grain.
                 if (call.Remaining <= reserve)
