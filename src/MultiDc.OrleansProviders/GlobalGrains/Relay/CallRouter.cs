@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Options;
 using MultiDc.Client;
 using MultiDc.OrleansProviders.GlobalGrains.Caching;
 using MultiDc.OrleansProviders.GlobalGrains.Core;
@@ -13,14 +14,13 @@ namespace MultiDc.OrleansProviders.GlobalGrains.Relay;
 /// </summary>
 internal sealed class CallRouter(
     LocalSilo silo, GlobalActivations activations, Claims claims, OwnerHints hints, IClusterDelivery delivery, CallReceiver receiver,
-    IRelayLinks links, ReadCache cache, GlobalGrainMetrics metrics)
+    IRelayLinks links, ReadCache cache, IOptions<MultiDcGlobalGrainOptions> options, GlobalGrainMetrics metrics)
 {
-    public const int MaxOpenCalls = 200_000;
-
     // Callers of a silo that has died wait for the end of its lease. They need not read its claims all the time.
     private const int AttemptsPerLookup = 16;
 
     private int openCalls;
+    private int sentOneWayCalls;
 
     public bool HasOpenCalls => Volatile.Read(ref openCalls) > 0;
 
@@ -65,9 +65,9 @@ internal sealed class CallRouter(
         metrics.OpenCalls.Add(1);
         try
         {
-            if (Interlocked.Increment(ref openCalls) > MaxOpenCalls)
+            if (Interlocked.Increment(ref openCalls) - Volatile.Read(ref sentOneWayCalls) > options.Value.MaxOpenCalls)
             {
-                throw Refuse(call, $"{MaxOpenCalls} calls are open in this silo");
+                throw Refuse(call, $"{options.Value.MaxOpenCalls} calls are open in this silo");
             }
 
             if (call.Cluster is { } cluster)
@@ -102,7 +102,7 @@ internal sealed class CallRouter(
 
             call.Sender = silo.Lease?.Record.Id;
             var sentAt = silo.Time.GetTimestamp();
-            var attempt = await FollowAsync(route, call, cacheKey);
+            var attempt = await (call.IsOneWay ? FollowOneWayAsync(route, call) : FollowAsync(route, call, cacheKey));
             if (attempt.Response is { } response)
             {
                 // An activation in this silo needs no hint, and one could outlast it.
@@ -150,6 +150,20 @@ internal sealed class CallRouter(
         Route.Refuse refusal => throw Refuse(call, refusal.Reason),
         _ => receiver.FollowAsync(route, call),
     };
+
+    // No timeout ends its wait at the grain, so the backlog of one slow grain would keep all other calls out.
+    private async Task<Attempt> FollowOneWayAsync(Route route, RelayedCall call)
+    {
+        Interlocked.Increment(ref sentOneWayCalls);
+        try
+        {
+            return await FollowAsync(route, call, cacheKey: null);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref sentOneWayCalls);
+        }
+    }
 
     private Task<Attempt> SendAsync(SiloRecord peer, FrameKind kind, RelayedCall call) =>
         peer.Id == silo.Lease?.Record.Id ? receiver.ReceiveAsync(kind, call) : links.SendAsync(peer, kind, call);
