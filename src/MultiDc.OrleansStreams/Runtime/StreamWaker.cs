@@ -4,6 +4,7 @@ using MultiDc.OrleansProviders.GlobalGrains.Records;
 using MultiDc.OrleansProviders.Shared;
 using MultiDc.OrleansStreams.Core;
 using MultiDc.OrleansStreams.Storage;
+using MultiDc.Routing;
 
 namespace MultiDc.OrleansStreams.Runtime;
 
@@ -58,6 +59,7 @@ internal sealed class StreamWaker(StreamKeyspace keyspace, StreamCaller caller, 
 
     public async Task RunAsync(CancellationToken stop)
     {
+        RequestSpans.MarkAsUpkeep();
         string? scanned = null;
         var backoff = new Backoff(FirstRetryPause, provider.Options.ScanPeriod);
         while (!stop.IsCancellationRequested)
