@@ -1,6 +1,7 @@
 using System.Reflection;
 using System.Reflection.Emit;
 using System.Runtime.CompilerServices;
+using System.Runtime.Loader;
 
 namespace MultiDc.OrleansProviders.Tests.Deployments;
 
@@ -14,10 +15,14 @@ internal enum MemberAccess { Property, PublicField, PrivateField }
 /// <param name="Kind">Its type.</param>
 /// <param name="Access">How it is declared.</param>
 /// <param name="Initial">A number, a text, the name of a status, or null.</param>
-internal sealed record MemberSpec(int Key, string Name, MemberKind Kind, MemberAccess Access, object? Initial);
+internal sealed record MemberSpec(int Key, string Name, MemberKind Kind, MemberAccess Access, object? Initial)
+{
+    /// <summary>The first key that the member had. A selector follows it through any renaming.</summary>
+    public int Origin { get; } = Key;
+}
 
 /// <summary>Generates one version of a state class, of the class of its items, and of an enum that both use.</summary>
-internal sealed class StateVersion
+internal sealed partial class StateVersion
 {
     private const BindingFlags Instance = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
 
@@ -95,7 +100,7 @@ internal sealed class StateVersion
 
     private static FieldInfo FieldOf(Type type, MemberSpec member) => type.GetField(FieldNameOf(member), Instance)!;
 
-    private static void AddProperty(TypeBuilder type, string name, FieldBuilder field)
+    private static MethodInfo AddProperty(TypeBuilder type, string name, FieldBuilder field)
     {
         var property = type.DefineProperty(name, PropertyAttributes.None, field.FieldType, null);
         property.SetGetMethod(Accessor($"get_{name}", field.FieldType, [], code => code.Emit(OpCodes.Ldfld, field)));
@@ -104,6 +109,7 @@ internal sealed class StateVersion
             code.Emit(OpCodes.Ldarg_1);
             code.Emit(OpCodes.Stfld, field);
         }));
+        return property.GetMethod!;
 
         MethodBuilder Accessor(string methodName, Type result, Type[] parameters, Action<ILGenerator> emit)
         {
@@ -178,7 +184,8 @@ internal sealed class StateVersion
 
     private StateVersion Emit()
     {
-        var module = AssemblyBuilder.DefineDynamicAssembly(new(assemblyName), AssemblyBuilderAccess.Run).DefineDynamicModule(assemblyName);
+        var assembly = new PersistedAssemblyBuilder(new(assemblyName), typeof(object).Assembly);
+        var module = assembly.DefineDynamicModule(assemblyName);
         var status = module.DefineEnum("Shop.Status", TypeAttributes.Public, typeof(int));
         foreach (var (number, name) in Statuses.Index())
         {
@@ -188,6 +195,16 @@ internal sealed class StateVersion
         Status = status.CreateType();
         Item = EmitClass(module, "Shop.Item", ItemMembers);
         State = EmitClass(module, "Shop.State", StateMembers);
+        EmitGrain(module);
+
+        // The fingerprint of an index does not read dynamic assemblies.
+        using var image = new MemoryStream();
+        assembly.Save(image);
+        image.Position = 0;
+        var loaded = new AssemblyLoadContext(assemblyName).LoadFromStream(image);
+        Status = loaded.GetType("Shop.Status")!;
+        Item = loaded.GetType("Shop.Item")!;
+        State = loaded.GetType("Shop.State")!;
         return this;
     }
 
@@ -201,11 +218,7 @@ internal sealed class StateVersion
         {
             var visibility = member.Access == MemberAccess.PublicField ? FieldAttributes.Public : FieldAttributes.Private;
             var field = type.DefineField(FieldNameOf(member), TypeOf(member.Kind), visibility);
-            if (member.Access == MemberAccess.Property)
-            {
-                AddProperty(type, member.Name, field);
-            }
-
+            AddReader(type, member, field, member.Access == MemberAccess.Property ? AddProperty(type, member.Name, field) : null);
             constructor.Emit(OpCodes.Ldarg_0);
             EmitInitialValue(constructor, member);
             constructor.Emit(OpCodes.Stfld, field);
@@ -220,7 +233,8 @@ internal sealed class StateVersion
         switch (member)
         {
             case { Kind: MemberKind.List or MemberKind.Dictionary }:
-                code.Emit(OpCodes.Newobj, TypeOf(member.Kind).GetConstructor([])!);
+                var type = TypeOf(member.Kind);
+                code.Emit(OpCodes.Newobj, TypeBuilder.GetConstructor(type, type.GetGenericTypeDefinition().GetConstructor([])!));
                 break;
             case { Kind: MemberKind.Status, Initial: string status }:
                 code.Emit(OpCodes.Ldc_I4, Statuses.IndexOf(status));
