@@ -212,8 +212,6 @@ internal sealed partial class StateVersion
     {
         var type = module.DefineType(name, TypeAttributes.Public);
         var constructor = type.DefineConstructor(MethodAttributes.Public, CallingConventions.Standard, []).GetILGenerator();
-        constructor.Emit(OpCodes.Ldarg_0);
-        constructor.Emit(OpCodes.Call, typeof(object).GetConstructor([])!);
         foreach (var member in members)
         {
             var visibility = member.Access == MemberAccess.PublicField ? FieldAttributes.Public : FieldAttributes.Private;
@@ -224,6 +222,9 @@ internal sealed partial class StateVersion
             constructor.Emit(OpCodes.Stfld, field);
         }
 
+        // As in C#, the initializers run first.
+        constructor.Emit(OpCodes.Ldarg_0);
+        constructor.Emit(OpCodes.Call, typeof(object).GetConstructor([])!);
         constructor.Emit(OpCodes.Ret);
         return type.CreateType();
     }
