@@ -19,7 +19,8 @@ internal sealed partial class StateVersion
     /// <summary>No silo hosts it. Its grain type is <c>order</c>.</summary>
     public Type Grain => State.Assembly.GetType("Shop.OrderGrain")!;
 
-    public IEnumerable<SelectorSpec> Selectors => Paths.Select(path => new SelectorSpec(NameOf(path), path, Grain.GetMethod(NameOf(path))!));
+    public IEnumerable<SelectorSpec> Selectors =>
+        Paths.Select(path => new SelectorSpec(NameOf(path), path, Grain.GetMethod(NameOf(path))!));
 
     private IEnumerable<MemberSpec[]> Paths =>
     [
