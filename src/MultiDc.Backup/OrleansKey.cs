@@ -77,6 +77,7 @@ internal readonly record struct OrleansKey(OrleansKeyKind Kind, string Applicati
         [_, "global", ['{', ..], "status", _] or [_, "searched" or "ticks"] when isVersion1 => OrleansKeyKind.Owned,
         [_, "index", _, "e" or "m" or "b", .., [.., '}']] when isVersion1 => OrleansKeyKind.Owned,
         [_, "index", "workers" or "audits", _] when isJson => OrleansKeyKind.Owned,
+        [_, "index", "audits", _, _] when isVersion1 => OrleansKeyKind.Owned,
         [_, "directory", _, _, ..] when isJson => OrleansKeyKind.Owned,
         [_, "state", .., [.., '}'], _, "holder"] or [_, "state", .., [.., '}'], _, _, "open"] when isVersion1 => OrleansKeyKind.Owned,
         [_, "state", ['{', ..], _, ..] => OrleansKeyKind.State,
