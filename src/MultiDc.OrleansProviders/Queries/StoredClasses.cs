@@ -9,6 +9,7 @@ using MultiDc.OrleansProviders.Queries.Fingerprints;
 using MultiDc.OrleansProviders.Queries.Runtime;
 using MultiDc.OrleansProviders.Queueing;
 using MultiDc.OrleansProviders.Shared;
+using Newtonsoft.Json;
 using Orleans.Metadata;
 using Orleans.Serialization;
 using Orleans.Serialization.Configuration;
@@ -84,7 +85,8 @@ internal sealed class StoredClasses(IServiceProvider services)
         var code = new ApplicationCode(
             [stored.Grain.Assembly, stored.State.Assembly, selector.Method.Module.Assembly], parts.Select(static type => type.Assembly));
         var settings = services.GetRequiredService<IOptions<OrleansJsonSerializerOptions>>().Value.JsonSerializerSettings;
-        return IndexFingerprint.Of(code, stored.State, selector, stored.Storage.Storage.Options.GrainStorageSerializer, settings);
+        var serializer = stored.Storage.Storage.Options.GrainStorageSerializer;
+        return IndexFingerprint.Of(code, stored.State, selector, serializer, settings, JsonConvert.DefaultSettings?.Invoke());
     }
 
     /// <exception cref="InvalidOperationException">The class has no such state, or several, or one that cannot be queried.</exception>

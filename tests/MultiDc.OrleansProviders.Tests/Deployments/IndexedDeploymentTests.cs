@@ -90,7 +90,7 @@ public sealed class IndexedDeploymentTests(ITestOutputHelper output)
                 Create<Index>(typeof(Index<,,>), [version.Grain, version.State, selector.Method.ReturnType], selector)).ToArray();
             var silo = Version(silo =>
             {
-                new VersionBinder(version.Resolve).AddTo(silo);
+                new VersionBinder(StateVersion.ResolverOf(version.State.Assembly)).AddTo(silo);
                 Array.ForEach(indexes, index => index.AddTo(silo));
             });
             var running = new Running(version, silo, access, indexes);

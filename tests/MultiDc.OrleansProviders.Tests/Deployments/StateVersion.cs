@@ -92,8 +92,11 @@ internal sealed partial class StateVersion
     };
 
     /// <summary>The type that a stored name stands for in this version.</summary>
-    public Type? Resolve(string name) =>
-        Type.GetType(name, assembly => assembly.Name == assemblyName ? State.Assembly : Assembly.Load(assembly), typeResolver: null);
+    public Type? Resolve(string name) => ResolverOf(State.Assembly)(name);
+
+    /// <summary>A fingerprint includes what the silo's binder refers to, so this function refers only to the assembly.</summary>
+    public static Func<string, Type?> ResolverOf(Assembly own) =>
+        name => Type.GetType(name, assembly => assembly.Name == own.GetName().Name ? own : Assembly.Load(assembly), typeResolver: null);
 
     private static string FieldNameOf(MemberSpec member) =>
         member.Access == MemberAccess.Property ? $"<{member.Name}>k__BackingField" : member.Name;

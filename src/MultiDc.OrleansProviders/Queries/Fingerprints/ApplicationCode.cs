@@ -1,4 +1,5 @@
 using System.Reflection;
+using MultiDc.OrleansProviders.GrainStorage.Serialization.Shapes;
 
 namespace MultiDc.OrleansProviders.Queries.Fingerprints;
 
@@ -10,11 +11,8 @@ internal sealed class ApplicationCode(IReadOnlyCollection<Assembly> own, IEnumer
     public const BindingFlags Declared =
         BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Instance | BindingFlags.Static | BindingFlags.DeclaredOnly;
 
-    private static readonly string[] Platform =
-    [
-        "System", "Microsoft", "Orleans", "Newtonsoft", "MultiDc.Client", "MultiDc.Orleans", "MultiDc.OrleansProviders",
-        "MultiDc.OrleansStreams", "MultiDc.Server",
-    ];
+    private static readonly string[] Libraries =
+        ["Newtonsoft.Json", "MultiDc.Client", "MultiDc.Orleans", "MultiDc.OrleansProviders", "MultiDc.OrleansStreams", "MultiDc.Server"];
 
     private readonly Dictionary<Assembly, bool> judged = [];
     private readonly Dictionary<MethodBase, List<Instruction>> bodies = [];
@@ -53,7 +51,8 @@ internal sealed class ApplicationCode(IReadOnlyCollection<Assembly> own, IEnumer
     /// <summary>The types that a stored state can name in place of this one.</summary>
     public IEnumerable<Type> DerivedFrom(Type type)
     {
-        if (type.IsSealed)
+        // A state holds only the reference to a grain, and none of its code.
+        if (type.IsSealed || type.IsAssignableTo(typeof(IAddressable)))
         {
             return [];
         }
@@ -62,6 +61,13 @@ internal sealed class ApplicationCode(IReadOnlyCollection<Assembly> own, IEnumer
         return InOrder(candidates.Where(one => one.BaseType is { } parent && DefinitionOf(parent) == type
             || (type.IsInterface && Array.Exists(one.GetInterfaces(), implemented => DefinitionOf(implemented) == type))));
     }
+
+    /// <summary>The methods that a virtual call may run instead of this one. It may include overloads.</summary>
+    public IEnumerable<MethodInfo> OverridesOf(MethodBase method) =>
+        from type in AllDerivedFrom(DefinitionOf(method.DeclaringType!)).Distinct()
+        from one in InOrder(type.GetMethods(Declared))
+        where one.IsVirtual && one.Name.Split('.')[^1] == method.Name && one.GetParameters().Length == method.GetParameters().Length
+        select one;
 
     /// <summary>The surrogates, codecs and activators that the application has registered with Orleans for a type.</summary>
     public IEnumerable<Type> SerializersOf(Type type) => InOrder(Registered.Where(one => Array.Exists(
@@ -117,12 +123,13 @@ internal sealed class ApplicationCode(IReadOnlyCollection<Assembly> own, IEnumer
         }
     }
 
+    private IEnumerable<Type> AllDerivedFrom(Type type) => DerivedFrom(type).SelectMany(one => AllDerivedFrom(one).Prepend(one));
+
     private bool Has(Assembly assembly)
     {
         if (!judged.TryGetValue(assembly, out var isApplication))
         {
-            var name = assembly.GetName().Name ?? "";
-            var isPlatform = Platform.Contains(name) || Platform.Contains(name.Split('.')[0]);
+            var isPlatform = Platform.Owns(assembly) || Libraries.Contains(assembly.GetName().Name);
             isApplication = !assembly.IsDynamic && assembly != typeof(object).Assembly && (!isPlatform || own.Contains(assembly));
             judged[assembly] = isApplication;
         }

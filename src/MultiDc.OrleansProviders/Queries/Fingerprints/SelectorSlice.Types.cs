@@ -1,5 +1,8 @@
 using System.Reflection;
 using System.Reflection.Emit;
+using System.Runtime.CompilerServices;
+using MultiDc.OrleansProviders.GrainStorage.Serialization.Shapes;
+using Newtonsoft.Json;
 using static MultiDc.OrleansProviders.Queries.Fingerprints.ApplicationCode;
 
 namespace MultiDc.OrleansProviders.Queries.Fingerprints;
@@ -10,6 +13,9 @@ internal sealed partial class SelectorSlice
     private readonly List<Type> types = [];
     private readonly HashSet<(Part Part, object Subject)> done = [];
 
+    // The keys under which the relevant members may be stored.
+    private readonly HashSet<string> storedKeys = [];
+
     private enum Part
     {
         Header,
@@ -18,9 +24,23 @@ internal sealed partial class SelectorSlice
         AllCode,
         Property,
         Initializer,
+        Namesake,
     }
 
-    private static bool IsGenerated(Type type) => type.Name.StartsWith('<');
+    // The name of a file-local type, such as that of a generated Regex, begins in the same way.
+    private static bool IsGenerated(Type type) => type.Name.StartsWith('<') && type.IsDefined(typeof(CompilerGeneratedAttribute), false);
+
+    // These differ between compilers and generators, and no serializer reads them.
+    private static bool IsForTools(CustomAttributeData attribute) => attribute.AttributeType == typeof(ObsoleteAttribute)
+        || attribute.AttributeType.Namespace is "System.Runtime.CompilerServices" or "System.CodeDom.Compiler" or "System.Diagnostics"
+            or "System.Diagnostics.CodeAnalysis";
+
+    // Any text in an attribute may be a stored name.
+    private static IEnumerable<string> KeysOf(MemberInfo member) => member.CustomAttributes.Where(static one => !IsForTools(one))
+        .SelectMany(static one => one.ConstructorArguments.Concat(one.NamedArguments.Select(static named => named.TypedValue)))
+        .Select(static argument => argument.Value).OfType<string>()
+        .Concat([member.Name, member.Name.StartsWith("m_", StringComparison.Ordinal) ? member.Name[2..] : member.Name])
+        .Select(MemberNames.KeyOf);
 
     private static bool IsCallback(MethodInfo method) =>
         method.CustomAttributes.Any(static one => one.AttributeType.Name.StartsWith("OnDeserializ", StringComparison.Ordinal));
@@ -58,6 +78,18 @@ internal sealed partial class SelectorSlice
         return code.Has(type) ? $"#{numbers[type]}" : type.FullName ?? type.Name;
     }
 
+    // A state names the types of its objects and enums, so two of the same shape are not interchangeable.
+    private string StoredNameOf(Type type)
+    {
+        if (type.HasElementType)
+        {
+            return StoredNameOf(type.GetElementType()!);
+        }
+
+        var name = code.Has(type) && !IsGenerated(type) ? $"[{DefinitionOf(type).FullName}, {type.Assembly.GetName().Name}]" : "";
+        return name + string.Concat(type.GenericTypeArguments.Select(StoredNameOf));
+    }
+
     // Generic code may compare, print or serialize its arguments.
     private string NamesOfArguments(Type[] arguments)
     {
@@ -85,7 +117,7 @@ internal sealed partial class SelectorSlice
         {
             // The name of the data of an array initializer is its hash. The compiler's other static fields cache lambdas.
             lines.Add(field.Attributes.HasFlag(FieldAttributes.HasFieldRVA) ? field.Name : "static");
-            if (!IsGenerated(owner) && !owner.ContainsGenericParameters)
+            if (!IsGenerated(owner))
             {
                 statics.Enqueue(field);
             }
@@ -93,6 +125,7 @@ internal sealed partial class SelectorSlice
             return;
         }
 
+        storedKeys.UnionWith(IsGenerated(owner) ? [] : KeysOf(field));
         var name = IsGenerated(owner) ? "" : $"{field.Name} {field.Attributes} {TextOf(field.GetCustomAttributesData())}";
         lines.Add($"{NameOf(owner)} {NameOf(field.FieldType)} {name}");
     }
@@ -126,7 +159,7 @@ internal sealed partial class SelectorSlice
         }
 
         var parent = type.BaseType is null ? "" : NameOf(type.BaseType);
-        var name = usesReflection && !IsGenerated(type) ? type.FullName : "";
+        var name = usesReflection || type.IsEnum ? StoredNameOf(type) : "";
         lines.Add($"#{numbers[type]} {name} {parent} {TextOf(type.GetCustomAttributesData())}");
         lines.AddRange([.. code.DerivedFrom(type).Select(derived => $"{derived.Name} {NameOf(derived)}")]);
         if (type.IsEnum)
@@ -183,6 +216,13 @@ internal sealed partial class SelectorSlice
         {
             var accessors = string.Join(' ', property.GetAccessors(nonPublic: true).Select(one => $"{one.IsPublic} {NameOf(one)}"));
             lines.Add($"{property.Name} {NameOf(property.PropertyType)} {accessors} {TextOf(property.GetCustomAttributesData())}");
+            storedKeys.UnionWith(KeysOf(property));
+        }
+
+        foreach (var member in InOrder(type.GetMembers(Declared)).Where(one => IsNamesake(one) && done.Add((Part.Namesake, one))))
+        {
+            var access = member is PropertyInfo view ? $"{view.SetMethod?.IsPublic}" : $"{((FieldInfo)member).Attributes}";
+            lines.Add($"#{numbers[type]} {member.Name} {access} {TextOf(member.GetCustomAttributesData())}");
         }
 
         foreach (var constructor in InOrder(type.GetConstructors(Declared)).Where(static one => !one.IsStatic && !IsCopyOfRecord(one)))
@@ -190,6 +230,11 @@ internal sealed partial class SelectorSlice
             DescribeConstructor(constructor);
         }
     }
+
+    // Names match without case and underscores, so such a member can take the stored value of a relevant one, or mark it as ignored.
+    private bool IsNamesake(MemberInfo member) => member is FieldInfo { IsStatic: false } or PropertyInfo
+        && !IsGenerated(member.DeclaringType!)
+        && (KeysOf(member).Any(storedKeys.Contains) || member.IsDefined(typeof(JsonExtensionDataAttribute)));
 
     private bool MayRun(MethodInfo method, bool isWhole)
     {
@@ -246,9 +291,8 @@ internal sealed partial class SelectorSlice
         }
     }
 
-    private string TextOf(IList<CustomAttributeData> attributes) => string.Join(
-        ' ', attributes.Where(static one => one.AttributeType.Namespace is not ("System.Runtime.CompilerServices" or "System.Diagnostics"))
-            .Select(one => TextOf(one)));
+    private string TextOf(IList<CustomAttributeData> attributes) =>
+        string.Join(' ', attributes.Where(static one => !IsForTools(one)).Select(one => TextOf(one)));
 
     private string TextOf(CustomAttributeData attribute)
     {

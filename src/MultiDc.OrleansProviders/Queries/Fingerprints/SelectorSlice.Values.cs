@@ -4,6 +4,7 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using MultiDc.OrleansProviders.GrainStorage.Serialization.Shapes;
 using static MultiDc.OrleansProviders.Queries.Fingerprints.ApplicationCode;
 
 namespace MultiDc.OrleansProviders.Queries.Fingerprints;
@@ -26,6 +27,9 @@ internal sealed partial class SelectorSlice
     // Enumerating a query would run it, and a concurrent collection is a cache.
     private static bool IsTable(Type type) => type.Namespace != "System.Collections.Concurrent" && Array.Exists(
         type.GetInterfaces(), static one => one == typeof(ICollection) || DefinitionOf(one) == typeof(ICollection<>));
+
+    // The class that .NET chooses for a frozen collection, for example, changes between its versions.
+    private static Type TypeOf(object value) => IsTable(value.GetType()) ? TypeShape.PublicBaseOf(value.GetType()) : value.GetType();
 
     private void DescribeValues()
     {
@@ -53,13 +57,14 @@ internal sealed partial class SelectorSlice
 
     private void DescribeStatic(FieldInfo field)
     {
-        var value = Read(() => field.GetValue(null));
+        // The field of a generic type has another value for each type argument.
+        var value = field.DeclaringType!.ContainsGenericParameters ? new() : Read(() => field.GetValue(null));
         var text = TextOf(value);
         lines.Add($"#{numbers[field]} = {text}");
 
         // Of an object such as a Lazy, only the type is known, so the code that creates it must stand in for its content.
-        if (value is not null && !code.Has(value.GetType()) && text == NameOf(value.GetType())
-            && field.DeclaringType!.TypeInitializer is { } initializer)
+        if (value is not null && !code.Has(value.GetType()) && text == NameOf(TypeOf(value))
+            && field.DeclaringType.TypeInitializer is { } initializer)
         {
             lines.Add(NameOf(initializer));
         }
@@ -84,7 +89,11 @@ internal sealed partial class SelectorSlice
         {
             case null:
                 return "null";
-            case string or bool or Regex or CultureInfo or TimeZoneInfo:
+            case Regex pattern:
+                return $"'{pattern}' {(int)pattern.Options}";
+            case StringComparer when Comparers.NameOf(value) is { } comparer:
+                return comparer;
+            case string or bool or CultureInfo or TimeZoneInfo:
                 return $"'{value}'";
             case DateTime or DateTimeOffset or TimeOnly:
                 return ((IFormattable)value).ToString("O", CultureInfo.InvariantCulture);
@@ -106,8 +115,15 @@ internal sealed partial class SelectorSlice
             objects.Add((value, []));
         }
 
-        return NameOf(type) + (depth < MaxDepth ? string.Join(',', PartsOf(value, type, depth + 1)) : "");
+        return NameOf(TypeOf(value)) + (depth < MaxDepth ? string.Join(',', PartsOf(value, type, depth + 1)) : "");
     }
+
+    private IEnumerable<string> ComparersOf(object table, int depth) =>
+        from property in InOrder(table.GetType().GetProperties(BindingFlags.Public | BindingFlags.Instance))
+        where Comparers.IsComparer(property.PropertyType) && property.GetIndexParameters().Length == 0
+        let comparer = Read(() => property.GetValue(table))
+        where !Equals(comparer, Comparers.DefaultOf(property.PropertyType))
+        select TextOf(comparer, depth);
 
     private IEnumerable<string> PartsOf(object value, Type type, int depth)
     {
@@ -120,7 +136,7 @@ internal sealed partial class SelectorSlice
         {
             // The order of a hash table can differ between processes.
             var texts = items.Cast<object?>().Select(item => TextOf(item, depth));
-            return value is IList ? texts : texts.Order(StringComparer.Ordinal);
+            return (value is IList ? texts : texts.Order(StringComparer.Ordinal)).Concat(ComparersOf(value, depth));
         }
 
         if (!IsSettings(type) && DefinitionOf(type) != typeof(KeyValuePair<,>))

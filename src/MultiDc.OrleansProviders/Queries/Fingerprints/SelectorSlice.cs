@@ -6,8 +6,8 @@ namespace MultiDc.OrleansProviders.Queries.Fingerprints;
 
 /// <summary>
 /// Describes the part of an application that can influence an indexed value: the selector and the code that it calls, the fields that this
-/// code uses, and the code that fills those fields when a state is read. In doubt, it includes more. The description has no name of a
-/// method or class of the application, so moving or renaming code changes nothing.
+/// code uses, and the code that fills those fields when a state is read. In doubt, it includes more. It names the application's types only
+/// where stored names matter, so moving or renaming code changes nothing.
 /// </summary>
 /// <remarks>It cannot see what the platform supplies at run time, such as the environment. Checks of the entries notice that.</remarks>
 internal sealed partial class SelectorSlice(ApplicationCode code)
@@ -66,9 +66,13 @@ internal sealed partial class SelectorSlice(ApplicationCode code)
 
     private int Progress => lines.Count + numbers.Count + done.Count;
 
+    // Two reads of a state reveal a new Guid, but may agree on a time or a random number.
+    private static bool CreatesId(MethodBase method) =>
+        method.DeclaringType == typeof(Guid) && method.Name is nameof(Guid.NewGuid) or nameof(Guid.CreateVersion7);
+
     private static bool Varies(MethodBase method) => method.DeclaringType == typeof(Random) || method.DeclaringType == typeof(TimeProvider)
         || $"{method.DeclaringType?.Name}.{method.Name}" is "DateTime.get_Now" or "DateTime.get_UtcNow" or "DateTime.get_Today"
-            or "DateTimeOffset.get_Now" or "DateTimeOffset.get_UtcNow" or "Guid.NewGuid" or "Guid.CreateVersion7";
+            or "DateTimeOffset.get_Now" or "DateTimeOffset.get_UtcNow";
 
     // Such a method can read any member of an object, or the name of its class.
     private static bool Reflects(MethodBase method) =>
@@ -99,6 +103,7 @@ internal sealed partial class SelectorSlice(ApplicationCode code)
             Note(method, instruction);
             var operand = instruction.Member switch
             {
+                Type type when instruction.Code == OpCodes.Isinst => $"{NameOf(type)} {StoredNameOf(type)}",
                 Type type => NameOf(type),
                 FieldInfo field => NameOf(field),
                 MethodBase called => NameOf(called),
@@ -141,9 +146,13 @@ internal sealed partial class SelectorSlice(ApplicationCode code)
         if (called.IsVirtual && instruction.Code != OpCodes.Call)
         {
             virtualCalls.Add(called.Name);
+            if (isInSelector && code.Has(called.DeclaringType))
+            {
+                lines.AddRange([.. code.OverridesOf(called).Select(one => $"{one.Name.Split('.')[^1]} {NameOf(one)}")]);
+            }
         }
 
-        MayVary |= Varies(called) || called.DeclaringType == typeof(Interlocked);
+        MayVary |= Varies(called) || CreatesId(called) || called.DeclaringType == typeof(Interlocked);
         usesReflection |= isInSelector && !code.Has(called.DeclaringType) && Reflects(called);
         if (isInSelector && Varies(called) && code.IsOwn(method))
         {
@@ -160,7 +169,9 @@ internal sealed partial class SelectorSlice(ApplicationCode code)
             return code.Build;
         }
 
-        var arguments = method.IsGenericMethod ? NamesOfArguments(method.GetGenericArguments()) : "";
+        // A generic method such as OfType may test for its arguments.
+        var generic = method.IsGenericMethod ? method.GetGenericArguments() : [];
+        var arguments = NamesOfArguments(generic) + string.Concat(generic.Select(StoredNameOf));
         if (!code.Has(owner))
         {
             var parameters = owner.HasElementType ? "" : ParametersOf(DefinitionOf(method));
