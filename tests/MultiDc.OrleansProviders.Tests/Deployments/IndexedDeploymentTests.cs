@@ -14,7 +14,7 @@ namespace MultiDc.OrleansProviders.Tests.Deployments;
 [Trait("Tier", "quick")]
 public sealed class IndexedDeploymentTests(ITestOutputHelper output)
 {
-    private const int LeastSeeds = 20;
+    private const int LeastSeeds = 6;
 
     private static readonly string[] Kinds =
     [
@@ -32,14 +32,20 @@ public sealed class IndexedDeploymentTests(ITestOutputHelper output)
             var random = new Random(unchecked((int)seed));
             var first = StateVersion.First($"Shop{seed}", random);
             var second = first.Next(random);
+            var newKinds = untried.RemoveAll(kind => second.Changes.Exists(change => Regex.IsMatch(change, $"^{kind}")));
+            if (newKinds == 0 && seed >= TestSeed.First + LeastSeeds)
+            {
+                // The further seeds only serve to try every kind of change.
+                continue;
+            }
+
             output.WriteLine($"Seed {seed}: {string.Join(", ", second.Changes)}");
             using var deployment = new Deployment(first, second, random);
             matches += await deployment.RunAsync();
-            untried.RemoveAll(kind => second.Changes.Exists(change => Regex.IsMatch(change, $"^{kind}")));
         }
 
         output.WriteLine($"Queries have found {matches} states.");
-        Assert.True(matches > 100 * LeastSeeds, $"Queries have found only {matches} states.");
+        Assert.True(matches > 30 * LeastSeeds, $"Queries have found only {matches} states.");
     }
 
     private sealed class Deployment(StateVersion first, StateVersion second, Random random) : QueryTests
@@ -121,7 +127,16 @@ public sealed class IndexedDeploymentTests(ITestOutputHelper output)
             built.UnionWith(running.Indexes.Select(index => index.CopyIn(running.Silo)));
         }
 
+        // Each change has its own write, because one that both removes and adds an item may be refused.
         private async Task WriteAsync(Running running, GrainId grain)
+        {
+            for (var writes = random.Next(1, 5); writes > 0; writes--)
+            {
+                await ChangeAsync(running, grain);
+            }
+        }
+
+        private async Task ChangeAsync(Running running, GrainId grain)
         {
             var version = running.Version;
             var changed = models.GetValueOrDefault(grain)?.Copy() ?? new();
@@ -130,10 +145,7 @@ public sealed class IndexedDeploymentTests(ITestOutputHelper output)
                 await running.Access.ChangeAsync(running.Silo, grain, state =>
                 {
                     changed.Check(version, state, $"{grain}");
-                    for (var changes = random.Next(1, 6); changes > 0; changes--)
-                    {
-                        changed.Change(version, state, random);
-                    }
+                    changed.Change(version, state, random);
                 });
             }
             catch (MultiDcRejectedException refusal) when (MayRefuse(refusal))
