@@ -19,7 +19,7 @@ public sealed class IndexedDeploymentTests(ITestOutputHelper output)
     private static readonly string[] Kinds =
     [
         "add Member", "remove [_mM]", "respell ", "rename ", "change the initial", "declare ", "reorder members",
-        "add Status", "remove [OPS]", "reorder statuses",
+        "add Status", "remove (Open|Paid|Sent)", "reorder statuses",
     ];
 
     [Fact]

@@ -34,7 +34,7 @@ internal sealed partial class StateVersion
     private static string NameOf(MemberSpec[] path) => $"by_{string.Join('_', path.Select(static one => one.Origin))}";
 
     // Only the class itself can read a private field.
-    private void AddReader(TypeBuilder type, MemberSpec member, FieldInfo field, MethodInfo? getter)
+    private void AddReader(TypeBuilder type, MemberSpec member, FieldBuilder field, MethodInfo? getter)
     {
         var method = type.DefineMethod($"Read{member.Origin}", Static, field.FieldType, [type]);
         var code = method.GetILGenerator();

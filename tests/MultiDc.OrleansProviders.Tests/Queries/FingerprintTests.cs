@@ -117,7 +117,7 @@ public sealed partial class FingerprintTests
             Of(Within(new HashSet<string>(StringComparer.OrdinalIgnoreCase) { "a" })),
             Of(Within(new HashSet<string>(StringComparer.InvariantCultureIgnoreCase) { "a" })));
 
-        static Func<Cart, int> Within(ICollection<string> names) => cart => names.Contains(cart.Name) ? 1 : 0;
+        static Func<Cart, int> Within(HashSet<string> names) => cart => names.Contains(cart.Name) ? 1 : 0;
     }
 
     [Fact]
@@ -125,7 +125,7 @@ public sealed partial class FingerprintTests
     {
         Assert.Equal(Of<GeneratedByOldSdk>(static one => one.Age), Of<GeneratedByNewSdk>(static one => one.Age));
 
-        var set = new[] { "a", "b" }.ToFrozenSet();
+        var set = FrozenSet.Create("a", "b");
         var table = new Dictionary<string, int> { ["a"] = 1 };
         Func<Cart, int> select = cart => set.Contains(cart.Name) ? table[cart.Name] : 0;
         var description = string.Join('\n', new SelectorSlice(ThisAssembly()).Describe(typeof(Cart), select, []));
