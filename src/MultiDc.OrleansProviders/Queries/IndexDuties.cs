@@ -27,6 +27,7 @@ internal sealed partial class IndexDuties(AddedIndex index, KeyspaceShards shard
 
     public async Task RunAsync(CancellationToken stop)
     {
+        Routing.RequestSpans.MarkAsUpkeep();
         while (!stop.IsCancellationRequested)
         {
             var copy = index.Current;

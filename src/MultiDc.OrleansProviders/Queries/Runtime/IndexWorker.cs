@@ -48,6 +48,7 @@ internal sealed partial class IndexWorker(
     /// <summary>Runs until it is stopped, and then lets another silo take over.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
+        Routing.RequestSpans.MarkAsUpkeep();
         var pauses = new Backoff(FirstRetry, ClaimPeriod);
         while (!stop.IsCancellationRequested)
         {
