@@ -1,3 +1,4 @@
+using Newtonsoft.Json;
 using Orleans.Storage;
 
 namespace MultiDc.OrleansProviders.Tests.Deployments;
@@ -17,6 +18,51 @@ public sealed class ChangedClassTests : TwoVersionTests
         Assert.Equal("19 1", (await ReadAsync<V2.Rate>(New)).State!.Describe());
         await ChangeAsync<V2.Rate>(New, static _ => { });
         Assert.Equal("19 1", (await ReadAsync<V2.Rate>(New)).State!.Describe());
+    }
+
+    [Theory]
+    [InlineData(false, "19 1")]
+    [InlineData(true, "19 2")]
+    public async Task A_private_field_keeps_what_a_constructor_with_arguments_has_given_it(bool isFood, string expected)
+    {
+        await CreateAsync(Old, new V1.Receipt(new(5), isFood));
+        await RequireFormAsync(StoredAs.Json);
+        Assert.Equal(expected, (await ReadAsync<V2.Receipt>(New)).State!.Describe());
+    }
+
+    [Fact]
+    public async Task A_zero_stays_in_a_converted_enum_in_a_struct_and_behind_a_setter()
+    {
+        await CreateAsync(Old, new V1.Defaults());
+        await RequireFormAsync(StoredAs.Json);
+        var read = (await ReadAsync<V2.Defaults>(New)).State!;
+        Assert.Equal((V2.Status.Open, (0, 0), 0), (read.Status, read.Size, read.Seats));
+    }
+
+    [Fact]
+    public async Task An_object_outlives_the_ignored_or_removed_member_under_which_it_was_stored()
+    {
+        V1.Player ada = new() { Name = "Ada" }, cy = new() { Name = "Cy" };
+        var bo = new V1.Player { Name = "Bo", Mentor = ada };
+        ada.Mentor = bo;
+        await CreateAsync(Old, new V1.Team { Captain = ada, Keeper = cy, Players = [bo, cy, ada, bo] });
+        await ChangeAsync<V2.Team>(New, static team => Assert.Equal(["Bo", "Cy", "Ada", "Bo"], team.Players.Select(one => one?.Name)));
+
+        var read = (await ReadAsync<V1.Team>(Old)).State!;
+        Assert.Null(read.Captain);
+        Assert.Same(read.Players[1], read.Keeper);
+        Assert.Same(read.Players[2], read.Players[0].Mentor);
+        Assert.Same(read.Players[3], read.Players[2].Mentor);
+    }
+
+    [Theory]
+    [InlineData(StoredAs.Json)]
+    [InlineData(StoredAs.Binary)]
+    public async Task An_enum_in_a_member_of_type_object_keeps_its_name_in_the_state(StoredAs form)
+    {
+        Form = form;
+        await CreateAsync(Old, new List<object> { V1.Status.Sent });
+        Assert.Contains("Sent=2", await StoredAsync(), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -72,6 +118,13 @@ public sealed class ChangedClassTests : TwoVersionTests
     }
 
     [Fact]
+    public async Task A_class_that_rejects_other_members_does_not_get_the_names_as_one()
+    {
+        await CreateAsync(Old, new Strict(V1.Status.Sent));
+        Assert.Equal(V1.Status.Sent, (await ReadAsync<Strict>(Old)).State!.Status);
+    }
+
+    [Fact]
     [Trait("Check", "true")]
     public async Task Initial_fields_enums_and_kept_members_match_their_golden_file()
     {
@@ -100,4 +153,7 @@ public sealed class ChangedClassTests : TwoVersionTests
             await Keyspace.DeleteAsync(Key);
         }
     }
+
+    [JsonObject(MissingMemberHandling = MissingMemberHandling.Error)]
+    internal sealed record Strict(V1.Status Status);
 }

@@ -1,4 +1,6 @@
 using System.Reflection;
+using Orleans.Storage;
+using static MultiDc.OrleansProviders.Tests.RoundTrips.UnmarkedMemberTests;
 
 namespace MultiDc.OrleansProviders.Tests.Deployments;
 
@@ -22,6 +24,23 @@ public sealed class MigratedActivationTests : TwoVersionTests, IGrainContextAcce
 
         var read = (await ReadAsync<V2.Customer>(New)).State!;
         Assert.Equal(("Ada L.", "1"), (read.Name, read.Phone));
+    }
+
+    [Fact]
+    public async Task Its_first_write_does_not_erase_a_field_that_the_migration_has_dropped()
+    {
+        Activations = this;
+        var before = new GrainState<MarkedCoupon>(new());
+        before.State!.TryUse();
+        await WriteAsync(Old, before);
+
+        GrainContext = Activation.Create();
+        var after = new GrainState<MarkedCoupon>(new(), before.ETag) { RecordExists = true };
+        var failure = await Assert.ThrowsAsync<InconsistentStateException>(() => WriteAsync(Old, after));
+        Assert.Contains("State.used", failure.Message, StringComparison.Ordinal);
+
+        GrainContext = Activation.Create();
+        await ChangeAsync<MarkedCoupon>(Old, static coupon => Assert.False(coupon.TryUse()));
     }
 
     /// <summary>An activation that has only an id and its components.</summary>

@@ -1,3 +1,5 @@
+using Newtonsoft.Json;
+using Newtonsoft.Json.Linq;
 using Orleans.EventSourcing.StateStorage;
 using Orleans.Serialization;
 using Orleans.Transactions;
@@ -148,6 +150,18 @@ public sealed class UnknownMemberTests : TwoVersionTests
     }
 
     [Fact]
+    public async Task What_a_converter_adds_to_an_object_is_not_one_of_them()
+    {
+        await CreateAsync(Old, new Tagged());
+        await ChangeAsync<Tagged>(Old, static one => one.Account.Name = "Ada");
+        Assert.Equal("Ada", (await ReadAsync<Tagged>(Old)).State!.Account.Name);
+
+        await Keyspace.PutAsync(Key, """1: {"Account":{"Name":"Ada","Rate":1,"kind":"account"}}""");
+        var refusal = await Assert.ThrowsAsync<MultiDcRejectedException>(() => ChangeAsync<Tagged>(Old, static _ => { }));
+        Assert.Contains("Rate", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Clearing_a_state_removes_them()
     {
         await CreateCustomerAsync(StoredAs.Json);
@@ -186,5 +200,28 @@ public sealed class UnknownMemberTests : TwoVersionTests
         Form = form;
         await CreateAsync(New, NewCustomer());
         await RequireFormAsync(form);
+    }
+
+    internal sealed class Tagged
+    {
+        [JsonConverter(typeof(Tagging))]
+        public V1.Account Account { get; set; } = new();
+    }
+
+    internal sealed class Tagging : JsonConverter<V1.Account>
+    {
+        public override void WriteJson(JsonWriter writer, V1.Account? value, JsonSerializer serializer)
+        {
+            var json = JObject.FromObject(value!);
+            json.Add("kind", "account");
+            json.WriteTo(writer);
+        }
+
+        public override V1.Account ReadJson(JsonReader reader, Type type, V1.Account? existing, bool hasExisting, JsonSerializer serializer)
+        {
+            var account = new V1.Account();
+            serializer.Populate(JObject.Load(reader).CreateReader(), account);
+            return account;
+        }
     }
 }

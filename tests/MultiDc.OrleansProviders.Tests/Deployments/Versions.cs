@@ -1,4 +1,5 @@
 using Newtonsoft.Json;
+using Newtonsoft.Json.Converters;
 
 namespace MultiDc.OrleansProviders.Tests.Deployments;
 
@@ -63,6 +64,44 @@ internal static class V1
         public List<string> Cards { get; set; } = [];
 
         public string? Note { get; set; }
+    }
+
+    internal sealed class Receipt(Fee fee, bool isFood)
+    {
+        private readonly int tax = 19;
+        private readonly int deposit = isFood ? 2 : 1;
+
+        public Fee Fee { get; } = fee ?? throw new ArgumentNullException(nameof(fee));
+
+        public bool IsFood { get; } = isFood;
+
+        public string Describe() => $"{tax} {deposit}";
+    }
+
+    internal sealed class Defaults
+    {
+        [JsonConverter(typeof(StringEnumConverter))]
+        public Status Status { get; set; }
+
+        public (int Width, int Height) Size { get; set; }
+
+        public int Seats { get; set => field = Math.Abs(value); }
+    }
+
+    internal sealed class Team
+    {
+        public Player? Captain { get; set; }
+
+        public Player? Keeper { get; set; }
+
+        public List<Player> Players { get; set; } = [];
+    }
+
+    internal sealed class Player
+    {
+        public string Name { get; set; } = "";
+
+        public Player? Mentor { get; set; }
     }
 
     internal sealed class Account
@@ -157,6 +196,43 @@ internal static class V2
         public string? Note { get; set; }
 
         public void Pay(int amount) => balance -= amount;
+    }
+
+    internal sealed class Receipt(Fee fee, bool isFood)
+    {
+        private readonly int tax = 21;
+        private readonly int deposit = isFood ? 3 : 1;
+
+        public Fee Fee { get; } = fee ?? throw new ArgumentNullException(nameof(fee));
+
+        public bool IsFood { get; } = isFood;
+
+        public string Describe() => $"{tax} {deposit}";
+    }
+
+    internal sealed class Defaults
+    {
+        [JsonConverter(typeof(StringEnumConverter))]
+        public Status Status { get; set; }
+
+        public (int Width, int Height) Size { get; set; } = (3, 4);
+
+        public int Seats { get; set => field = Math.Abs(value); } = 5;
+    }
+
+    internal sealed class Team
+    {
+        [JsonIgnore]
+        public Player? Captain { get; set; }
+
+        public List<Player> Players { get; set; } = [];
+    }
+
+    internal sealed class Player
+    {
+        public string Name { get; set; } = "";
+
+        public Player? Mentor { get; set; }
     }
 
     internal sealed class Account

@@ -1,5 +1,8 @@
 using System.Collections.ObjectModel;
+using System.Diagnostics;
+using System.Runtime.CompilerServices;
 using Newtonsoft.Json;
+using Stj = System.Text.Json.Serialization;
 
 namespace MultiDc.OrleansProviders.Tests.RoundTrips;
 
@@ -98,6 +101,36 @@ public sealed class UnmarkedMemberTests : StoredStateTests
         configuredRate = 2;
         var read = await ReadAsync<Positional<Plan, Memory<byte>>>(Json);
         Assert.Equal((1, "earlier"), (read.A.Rate, read.A.Edition));
+    }
+
+    [Fact]
+    public Task A_property_that_is_ignored_only_while_it_is_null_is_stored() =>
+        CheckAsync(new Remark().Say("hello"), static read => Assert.Equal("hello", read.Text));
+
+    [Fact]
+    public Task A_collection_with_its_own_equality_keeps_its_private_values() =>
+        CheckAsync(new Tray { 1 }.Seal(), static read => Assert.True(read.IsSealed() && read.Single() == 1));
+
+    [Fact]
+    public async Task A_value_that_resembles_a_service_is_not_lost()
+    {
+        var context = new ActivityContext(ActivityTraceId.CreateRandom(), ActivitySpanId.CreateRandom(), ActivityTraceFlags.None);
+        await RequireRefusalAsync(new Traced().Under(context), "State.parent");
+
+        var silo = Silo(static silo => silo.AddMultiDcGrainStorageAsDefault().Services.AddTransient<Basket>());
+        var customer = new Customer();
+        Assert.Equal(0, (await RoundTripAsync(silo, customer)).Saved().Items);
+        customer.Saved().Items = 4;
+        var refusal = await Assert.ThrowsAsync<MultiDcRejectedException>(() => RoundTripAsync(silo, customer));
+        Assert.Contains("State.saved", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public Task An_inline_array_is_refused_although_only_its_first_element_is_a_field()
+    {
+        var digits = default(InlineArray3<int>);
+        digits[2] = 7;
+        return RequireRefusalAsync(new Positional<int, InlineArray3<int>>(1, digits), "State.B");
     }
 
     private async Task CheckAsync<T>(T state, Action<T> check)
@@ -288,6 +321,48 @@ public sealed class UnmarkedMemberTests : StoredStateTests
     {
         [JsonIgnore]
         public Order? Parent { get; set; }
+    }
+
+    internal sealed class Remark
+    {
+        [Stj.JsonIgnore(Condition = Stj.JsonIgnoreCondition.WhenWritingNull)]
+        public string? Text { get; private set; }
+
+        public Remark Say(string text)
+        {
+            Text = text;
+            return this;
+        }
+    }
+
+    internal sealed class Tray : Collection<int>
+    {
+        private bool isSealed;
+
+        public bool IsSealed() => isSealed;
+
+        public Tray Seal()
+        {
+            isSealed = true;
+            return this;
+        }
+
+        public override bool Equals(object? obj) => obj is Tray other && this.SequenceEqual(other);
+
+        public override int GetHashCode() => Count;
+    }
+
+    internal sealed class Traced
+    {
+        private ActivityContext parent;
+
+        public ActivityContext Parent() => parent;
+
+        public Traced Under(ActivityContext context)
+        {
+            parent = context;
+            return this;
+        }
     }
 
     internal sealed class Plan

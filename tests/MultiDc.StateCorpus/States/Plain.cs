@@ -19,6 +19,20 @@ public sealed record Address(string City, Tier Tier);
 
 public sealed record Envelope<T>(T Content);
 
+public union Contact(Address, Balance, int);
+
+public closed record Payment;
+
+public sealed record Cash(int Amount) : Payment;
+
+public closed record Card : Payment;
+
+public sealed record DebitCard(Address Holder) : Card;
+
+public closed record Answer<T>;
+
+public sealed record Found<T>(T Content) : Answer<T>;
+
 public struct Cell
 {
     public int Row;

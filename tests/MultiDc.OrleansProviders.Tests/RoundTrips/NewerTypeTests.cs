@@ -1,0 +1,31 @@
+using System.Globalization;
+using System.Numerics;
+using Microsoft.Extensions.Hosting;
+
+namespace MultiDc.OrleansProviders.Tests.RoundTrips;
+
+/// <summary>Unions, and the numbers of .NET 11. Orleans permits this assembly, so one case of the union comes from another.</summary>
+[Trait("Tier", "quick")]
+public sealed class NewerTypeTests : StoredStateTests
+{
+    internal union Choice(int, string, HostOptions);
+
+    [Fact]
+    public async Task A_union_keeps_each_of_its_cases()
+    {
+        foreach (var silo in new[] { Json, Binary, Lenient })
+        {
+            var read = await RoundTripAsync<List<Choice>>(silo, [1, "a", new HostOptions { ServicesStartConcurrently = true }, default]);
+            Assert.Equal<object?>([1, "a", null], [read[0].Value, read[1].Value, read[3].Value]);
+            Assert.True(Assert.IsType<HostOptions>(read[2].Value).ServicesStartConcurrently);
+        }
+    }
+
+    [Fact]
+    public async Task A_number_is_stored_as_text_and_not_by_its_private_fields()
+    {
+        var price = Decimal128.Parse("1.50", CultureInfo.InvariantCulture);
+        Assert.Equal(new(price, (BFloat16)2.5f), await RoundTripAsync(Json, new Positional<Decimal128, BFloat16>(price, (BFloat16)2.5f)));
+        Assert.Contains("\"A\":\"1.50\",\"B\":\"2.5\"", await StoredAsync(), StringComparison.Ordinal);
+    }
+}
