@@ -158,21 +158,21 @@ internal sealed class CompatibleJson
         using var call = new JsonCall(shapes);
         var state = Deserialize(content, target, call.Ids);
         call.Skipped.RemoveAll(static one => !one.IsMissing());
-        if (call.Skipped.Count == 0 || (!read.PrecedesWrite && call.Skipped.TrueForAll(static one => StoredJson.FindNamesake(one) is null)))
+        if (call.Ids.Missed.Count == 0 && !call.Skipped.Exists(one => read.PrecedesWrite || StoredJson.FindNamesake(one) is not null))
         {
             return state;
         }
 
         var stored = (StoredJson?)Contracts.TryGet(() => new StoredJson(content));
-        if (stored?.Respell(call.Skipped) is { } respelled)
+        if ((stored?.Respell(call.Skipped) ?? stored?.DefineMissed(call.Ids)) is { } corrected)
         {
-            return Read(respelled, target, read);
+            return Read(corrected, target, read);
         }
 
         var source = new StoredSource(StoredForm.Json, call.Ids.Read);
         foreach (var skipped in call.Skipped.Where(one => !shapes.Of(one.Contract.UnderlyingType).Declares(one.Name)))
         {
-            if (call.Ids.HasMissedObject)
+            if (call.Ids.Missed.Count > 0)
             {
                 read.Obstacle ??= UnknownMemberException.Describe(skipped.Name, "it shares an object with another member");
             }
@@ -194,6 +194,7 @@ internal sealed class CompatibleJson
         try
         {
             using var reader = ReaderOf(content);
+            ids.Reader = reader;
             var serializer = NewSerializer(target.Settings, target.Type, ids);
             serializer.CheckAdditionalContent = true;
             if (target.Enums is { } enums)

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Newtonsoft.Json;
 using Newtonsoft.Json.Serialization;
 
 namespace MultiDc.OrleansProviders.GrainStorage.Json;
@@ -10,14 +11,20 @@ internal sealed class ObjectIds : IReferenceResolver
 
     public Dictionary<object, string> Written => field ??= new(ReferenceEqualityComparer.Instance);
 
-    /// <summary>True if a member refers to an object that is defined under a member that was not read.</summary>
-    public bool HasMissedObject { get; private set; }
+    public IJsonLineInfo? Reader { get; set; }
+
+    /// <summary>The ends of the references to objects that were not read, because a skipped member defines them.</summary>
+    public List<(int Line, int Position)> Missed => field ??= [];
 
     public void AddReference(object context, string reference, object value) => Read[reference] = value;
 
     public object ResolveReference(object context, string reference)
     {
-        HasMissedObject |= !Read.TryGetValue(reference, out var value);
+        if (!Read.TryGetValue(reference, out var value))
+        {
+            Missed.Add((Reader!.LineNumber, Reader.LinePosition));
+        }
+
         return value!;
     }
 

@@ -23,7 +23,7 @@ internal sealed class StoredJson
 
     // Both parsers meet the members in the same order. Newtonsoft.Json tells the position of each value's first token.
     private readonly List<(JsonProperty Member, JsonElement Owner)> members = [];
-    private readonly Dictionary<(int Line, int Position), int> indexes = [];
+    private readonly List<(int Line, int Position)> positions = [];
 
     public StoredJson(ReadOnlyMemory<byte> content)
     {
@@ -35,7 +35,7 @@ internal sealed class StoredJson
         {
             if (reader.TokenType == JsonToken.PropertyName && reader.Read())
             {
-                indexes.Add((reader.LineNumber, reader.LinePosition), indexes.Count);
+                positions.Add((reader.LineNumber, reader.LinePosition));
             }
         }
     }
@@ -57,19 +57,29 @@ internal sealed class StoredJson
             }
         }
 
-        if (names.Count == 0)
-        {
-            return null;
-        }
+        var next = 0;
+        return names.Count == 0 ? null : Rewrite(member => names.GetValueOrDefault(next++, member.Name), static (_, _) => null);
+    }
 
-        var buffer = new ArrayBufferWriter<byte>();
-        using (var writer = new Utf8JsonWriter(buffer, new() { MaxDepth = ExactFormat.MaxDepth }))
-        {
-            var next = 0;
-            Copy(root, writer, member => names.GetValueOrDefault(next++, member.Name));
-        }
+    /// <summary>The JSON in which each missed object is also defined where it is first needed, or null if there is no such object.</summary>
+    public byte[]? DefineMissed(ObjectIds ids)
+    {
+        var places = ids.Missed.Select(end => members.ElementAtOrDefault(~positions.BinarySearch(end) - 1).Owner)
+            .Where(one => one.ValueKind == JsonValueKind.Object && IsUnread(IdOf(one, Reference))).Select(OffsetOf).ToHashSet();
+        HashSet<string> defined = [];
+        return places.Count == 0 ? null : Rewrite(static member => member.Name, Replace);
 
-        return buffer.WrittenSpan.ToArray();
+        bool IsUnread(string? id) => id is not null && !ids.Read.ContainsKey(id) && definitions.ContainsKey(id);
+
+        JsonElement? Replace(JsonElement value, bool isInReplacement)
+        {
+            if ((IdOf(value, Reference) ?? IdOf(value, Id)) is not { } id || !(isInReplacement || places.Contains(OffsetOf(value))))
+            {
+                return null;
+            }
+
+            return IsUnread(id) && defined.Add(id) ? definitions[id] : JsonElement.Parse($$"""{"$ref":"{{JsonEncodedText.Encode(id)}}"}""");
+        }
     }
 
     /// <summary>Null if the member was not read from this text, but from one that a converter has made.</summary>
@@ -100,37 +110,50 @@ internal sealed class StoredJson
             .FirstOrDefault()?.PropertyName;
     }
 
-    private static void Copy(JsonElement value, Utf8JsonWriter writer, Func<JsonProperty, string> nameOf)
+    private byte[] Rewrite(Func<JsonProperty, string> nameOf, Func<JsonElement, bool, JsonElement?> replace)
     {
-        if (value.ValueKind == JsonValueKind.Object)
-        {
-            writer.WriteStartObject();
-            foreach (var member in value.EnumerateObject())
-            {
-                writer.WritePropertyName(nameOf(member));
-                Copy(member.Value, writer, nameOf);
-            }
+        var buffer = new ArrayBufferWriter<byte>();
+        using var writer = new Utf8JsonWriter(buffer, new() { MaxDepth = ExactFormat.MaxDepth });
+        Copy(root, isInReplacement: false);
+        writer.Flush();
+        return buffer.WrittenSpan.ToArray();
 
-            writer.WriteEndObject();
-        }
-        else if (value.ValueKind == JsonValueKind.Array)
+        void Copy(JsonElement value, bool isInReplacement)
         {
-            writer.WriteStartArray();
-            foreach (var item in value.EnumerateArray())
+            if (value.ValueKind == JsonValueKind.Object)
             {
-                Copy(item, writer, nameOf);
-            }
+                var replacement = replace(value, isInReplacement);
+                writer.WriteStartObject();
+                foreach (var member in (replacement ?? value).EnumerateObject())
+                {
+                    writer.WritePropertyName(nameOf(member));
+                    Copy(member.Value, isInReplacement || replacement is not null);
+                }
 
-            writer.WriteEndArray();
-        }
-        else
-        {
-            writer.WriteRawValue(JsonMarshal.GetRawUtf8Value(value), skipInputValidation: true);
+                writer.WriteEndObject();
+            }
+            else if (value.ValueKind == JsonValueKind.Array)
+            {
+                writer.WriteStartArray();
+                foreach (var item in value.EnumerateArray())
+                {
+                    Copy(item, isInReplacement);
+                }
+
+                writer.WriteEndArray();
+            }
+            else
+            {
+                writer.WriteRawValue(JsonMarshal.GetRawUtf8Value(value), skipInputValidation: true);
+            }
         }
     }
 
+    private int OffsetOf(JsonElement value) =>
+        JsonMarshal.GetRawUtf8Value(root).Overlaps(JsonMarshal.GetRawUtf8Value(value), out var offset) ? offset : -1;
+
     private int? IndexOf(SkippedMember skipped) =>
-        skipped.Token is IJsonLineInfo place && indexes.TryGetValue((place.LineNumber, place.LinePosition), out var index)
+        skipped.Token is IJsonLineInfo place && positions.BinarySearch((place.LineNumber, place.LinePosition)) is >= 0 and var index
         && members[index].Member.NameEquals(skipped.Name)
             ? index
             : null;
