@@ -170,7 +170,9 @@ internal sealed class CompatibleJson
         }
 
         var source = new StoredSource(StoredForm.Json, call.Ids.Read);
-        foreach (var skipped in call.Skipped.Where(one => !shapes.Of(one.Contract.UnderlyingType).Declares(one.Name)))
+        call.Skipped.RemoveAll(one => !read.PrecedesWrite || shapes.Of(one.Contract.UnderlyingType).Declares(one.Name));
+        var added = call.Skipped.Count == 0 ? [] : FindAddedByConverters(content, target with { Existing = null });
+        foreach (var skipped in call.Skipped.Where(one => !added.Contains((one.Contract.UnderlyingType, one.Name))))
         {
             if (call.Ids.Missed.Count > 0)
             {
@@ -187,6 +189,24 @@ internal sealed class CompatibleJson
         }
 
         return state;
+    }
+
+    // A converter may add a member that no class has, such as the name of a subclass. This version then writes that member itself.
+    private HashSet<(Type Owner, string Name)> FindAddedByConverters(ReadOnlyMemory<byte> content, Target target)
+    {
+        using var call = new JsonCall(shapes) { Write = new(shapes) };
+        try
+        {
+            var again = Serialize(Deserialize(content, target, new()), target.Type, writing[(false, false)], call);
+            call.Skipped.Clear();
+            Deserialize(again, new(target.Type, reading), new());
+            return [.. call.Skipped.Select(static one => (one.Contract.UnderlyingType, one.Name))];
+        }
+        catch (Exception exception) when (exception is not OutOfMemoryException)
+        {
+            // All of them count as unknown, so a write keeps them or fails.
+            return [];
+        }
     }
 
     private object? Deserialize(ReadOnlyMemory<byte> content, Target target, ObjectIds ids)
