@@ -166,8 +166,11 @@ internal sealed class StateSerializer : IGrainStorageSerializer
             return content;
         }
 
-        var skipsMembers = shapes.Of(state.GetType()) is
-            { Kind: ShapeKind.Object, Conversion: Conversion.None, Contract: JsonObjectContract { ExtensionDataSetter: null } };
+        // The check has not seen the table, so it becomes a member only if no code of the application can object to that.
+        var shape = shapes.Of(state.GetType());
+        var skipsMembers = shape is { Kind: ShapeKind.Object, Contract: JsonObjectContract { ExtensionDataSetter: null } contract }
+            && (contract.MissingMemberHandling ?? shapes.Settings.MissingMemberHandling) == MissingMemberHandling.Ignore
+            && Contracts.ConverterOf(shape.Type, shapes.Settings) is null;
         return table.AddTo(content, FormOf(content), skipsMembers);
     }
 

@@ -62,11 +62,7 @@ internal sealed class BinaryState(Serializer orleans, TypeShapes shapes)
             string? obstacle = null;
             var differences = StateComparer.Compare(
                 shapes, state, orleans.Deserialize<T>(content.Span[Header.Length..]),
-                (shape, written, read, path) =>
-                {
-                    obstacle ??= FindObstacle(shape, written, read, path);
-                    write.Types.Add(shape.Type);
-                });
+                (shape, written, read, path) => obstacle ??= FindObstacle(shape, written, read, path), write.Types);
             if (obstacle is not null)
             {
                 return Attempt.Failed(obstacle);

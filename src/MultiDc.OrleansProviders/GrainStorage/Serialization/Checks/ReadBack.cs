@@ -15,11 +15,7 @@ internal static class ReadBack
         TypeShapes shapes, object? state, Func<bool, object?> read, Func<StateMember, bool> isStoredPrivately, HashSet<Type> types)
     {
         var hasCallback = false;
-        var found = StateComparer.Compare(shapes, state, read(true), (shape, _, _, _) =>
-        {
-            hasCallback |= shape.HasCallback;
-            types.Add(shape.Type);
-        });
+        var found = StateComparer.Compare(shapes, state, read(true), (shape, _, _, _) => hasCallback |= shape.HasCallback, types);
         if (!hasCallback || found.Count == 0)
         {
             return found;

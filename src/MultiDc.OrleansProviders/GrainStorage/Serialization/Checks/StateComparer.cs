@@ -15,6 +15,7 @@ internal sealed class StateComparer
 {
     private readonly TypeShapes shapes;
     private readonly Visitor? visit;
+    private readonly HashSet<Type>? types;
     private readonly List<Difference> differences = [];
     private readonly HashSet<Identities> visited = [];
     private readonly HashSet<object> writtenCollections = new(ReferenceEqualityComparer.Instance);
@@ -23,10 +24,11 @@ internal sealed class StateComparer
     // One queue for each severity, so that an object that is both data and cached is compared as data.
     private readonly Queue<Pair>[] pending = [new(), new(), new()];
 
-    private StateComparer(TypeShapes shapes, Visitor? visit)
+    private StateComparer(TypeShapes shapes, Visitor? visit, HashSet<Type>? types)
     {
         this.shapes = shapes;
         this.visit = visit;
+        this.types = types;
     }
 
     /// <summary>Is called for each object or collection whose copy has the same type.</summary>
@@ -34,14 +36,12 @@ internal sealed class StateComparer
 
     private ItemMatcher Matcher => field ??= new(shapes);
 
-    public static List<Difference> Compare(TypeShapes shapes, object? written, object? read, Visitor? visit = null)
+    /// <summary>Also adds the classes and enums that it meets to <paramref name="types"/>.</summary>
+    public static List<Difference> Compare(
+        TypeShapes shapes, object? written, object? read, Visitor? visit = null, HashSet<Type>? types = null)
     {
-        var comparer = new StateComparer(shapes, visit);
-        if (!AreSame(written, read))
-        {
-            comparer.Enqueue(written, read, StatePath.Root);
-        }
-
+        var comparer = new StateComparer(shapes, visit, types);
+        comparer.EnqueueUnlessSame(written, read, StatePath.Root);
         for (var severity = Severity.Loss; severity >= Severity.Expected; severity--)
         {
             while (comparer.pending[(int)severity].TryDequeue(out var pair))
@@ -158,6 +158,7 @@ internal sealed class StateComparer
 
         if (shape == readShape)
         {
+            types?.Add(shape.Type);
             visit?.Invoke(shape, written, read, path);
             CompareMembers(shape, written, read, path);
         }
@@ -165,10 +166,20 @@ internal sealed class StateComparer
 
     private void EnqueueUnlessSame(object? written, object? read, StatePath path)
     {
-        if (!AreSame(written, read))
+        if (!IsSettled(written, read))
         {
             Enqueue(written, read, path);
         }
+    }
+
+    private bool IsSettled(object? written, object? read)
+    {
+        if (written is Enum)
+        {
+            types?.Add(written.GetType());
+        }
+
+        return AreSame(written, read);
     }
 
     private void CompareMembers(TypeShape shape, object written, object read, StatePath path)
@@ -197,7 +208,7 @@ internal sealed class StateComparer
     {
         var value = member.Get(written);
         var copy = member.Get(read);
-        if (AreSame(value, copy))
+        if (IsSettled(value, copy))
         {
             return;
         }
@@ -285,12 +296,12 @@ internal sealed class StateComparer
 
         for (var i = 0; i < items.Count; i++)
         {
-            if (!AreSame(items[i].Key, copies[i].Key))
+            if (!IsSettled(items[i].Key, copies[i].Key))
             {
                 Enqueue(items[i].Key, copies[i].Key, path.To(i));
             }
 
-            if (!AreSame(items[i].Value, copies[i].Value))
+            if (!IsSettled(items[i].Value, copies[i].Value))
             {
                 Enqueue(items[i].Value, copies[i].Value, path.To(i));
             }

@@ -90,7 +90,6 @@ internal sealed class ExactWriter(TypeShapes shapes, StateBinder binder, ExactPl
             return;
         }
 
-        write.Types.Add(value.GetType());
         json.WriteStartObject();
         WriteType(value.GetType(), slot);
         json.WritePropertyName(ExactFormat.Value);

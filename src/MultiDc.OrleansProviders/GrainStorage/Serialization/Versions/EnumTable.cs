@@ -78,11 +78,6 @@ internal sealed class EnumTable(EnumEntry[] entries)
     /// <summary>Adds the table where readers that do not know it skip it.</summary>
     public byte[] AddTo(byte[] content, StoredForm form, bool skipsMembers)
     {
-        if (IsEmpty)
-        {
-            return content;
-        }
-
         var text = Encoding.UTF8.GetBytes(Text);
         if (form == StoredForm.Exact)
         {
