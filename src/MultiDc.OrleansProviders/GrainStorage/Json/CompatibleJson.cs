@@ -43,7 +43,7 @@ internal sealed class CompatibleJson
         {
             foreach (var writesUnknown in choices)
             {
-                var resolver = new WritingResolver(shapes, includesHidden, writesUnknown);
+                var resolver = new WritingResolver(shapes, types, includesHidden, writesUnknown);
                 writing[(includesHidden, writesUnknown)] = new(complete) { ContractResolver = resolver };
             }
         }

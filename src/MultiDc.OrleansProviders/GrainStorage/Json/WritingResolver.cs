@@ -1,4 +1,7 @@
 using System.Runtime.CompilerServices;
+using MultiDc.OrleansProviders.GrainStorage.Serialization;
+using MultiDc.OrleansProviders.GrainStorage.Serialization.Checks;
+using MultiDc.OrleansProviders.GrainStorage.Serialization.Exact;
 using MultiDc.OrleansProviders.GrainStorage.Serialization.Shapes;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Serialization;
@@ -6,10 +9,10 @@ using Newtonsoft.Json.Serialization;
 namespace MultiDc.OrleansProviders.GrainStorage.Json;
 
 /// <summary>
-/// Omits the default of a struct or a converted member unless it must override an initial value. Many such defaults cannot be written or
-/// read, such as that of <c>ImmutableArray</c>.
+/// Omits the default of a struct or a converted member if it may not come back, unless it must override an initial value. Many such
+/// defaults cannot be written or read, such as that of <c>ImmutableArray</c>.
 /// </summary>
-internal sealed class WritingResolver(TypeShapes shapes, bool includesHidden, bool writesUnknown) : NonBlockingResolver
+internal sealed class WritingResolver(TypeShapes shapes, StateTypes types, bool includesHidden, bool writesUnknown) : NonBlockingResolver
 {
     // JSON would name such a key by its ToString, which prints all that it refers to, and could not read it back.
     protected override JsonDictionaryContract CreateDictionaryContract(Type objectType)
@@ -41,7 +44,7 @@ internal sealed class WritingResolver(TypeShapes shapes, bool includesHidden, bo
             var type = property.PropertyType!;
             var isConverted = (property.Converter ?? Contracts.ConverterOf(type, shapes.Settings)) is not null;
             var isStruct = IsNeverNull(type) && Contracts.Of(type) is not JsonPrimitiveContract;
-            if ((isConverted || isStruct) && !HasInitialValue(contract, property))
+            if ((isConverted || isStruct) && !HasInitialValue(contract, property) && !RestoresDefault(contract, property))
             {
                 property.DefaultValueHandling ??= DefaultValueHandling.Ignore;
             }
@@ -69,6 +72,19 @@ internal sealed class WritingResolver(TypeShapes shapes, bool includesHidden, bo
         {
             throw new JsonSerializationException("Only an exact copy can store this key.");
         }
+    }
+
+    private bool RestoresDefault(JsonObjectContract contract, JsonProperty property)
+    {
+        var type = property.PropertyType!;
+        var isRead = property.Writable || Contracts.ParameterFor(contract, property) is not null;
+        return isRead && IsNeverNull(type) && Contracts.TryGet(() =>
+        {
+            var empty = RuntimeHelpers.GetUninitializedObject(type);
+            var calls = new ConverterCalls(shapes.Settings, types.BinderFor(type));
+            var copy = calls.Read(calls.Write(empty, property.Converter), type, property.Converter, initial: null, isLiteral: false);
+            return StateComparer.AreEqual(shapes, empty, copy);
+        }) is true;
     }
 
     private static bool IsNeverNull(Type type) => type.IsValueType && Nullable.GetUnderlyingType(type) is null;

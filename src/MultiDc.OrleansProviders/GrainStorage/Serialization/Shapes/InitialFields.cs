@@ -33,8 +33,18 @@ internal sealed class InitialFields(TypeShapes shapes)
             return false;
         }
 
-        return NewInstanceOf(shape, owner) is { } instance && StateComparer.AreEqual(shapes, value, member.Get(instance));
+        return MayComeFromConstructor(shape, member, owner, value)
+            || (NewInstanceOf(shape, owner) is { } instance && StateComparer.AreEqual(shapes, value, member.Get(instance)));
     }
+
+    // A new instance has other arguments, or cannot be created at all. A field that a property shows is stored under that property.
+    private bool MayComeFromConstructor(TypeShape shape, StateMember member, object owner, object? value) =>
+        member.Role != MemberRole.Data && Scalars.Includes(Nullable.GetUnderlyingType(member.Type) ?? member.Type)
+        && !shape.DeclaresConverter && Array.Exists(shape.Members, static one => one.IsArgument)
+        && !Array.Exists(shape.Members, one => one.IsArgument && shapes.Of(one.Type).Conversion == Conversion.Application)
+        && !Array.Exists(
+            shape.Members,
+            one => one is { IsComputed: true, Role: MemberRole.Data } && StateComparer.AreEqual(shapes, value, one.Get(owner)));
 
     private static bool IsStoredByProperty(TypeShape shape, object owner, object? value) =>
         value is not (null or ValueType or string) && Array.Exists(

@@ -161,8 +161,14 @@ internal sealed class TypeShape
             return true;
         }
 
-        // JSON sets a scalar that has no public setter, and fills an object that it could create.
+        // JSON omits an empty value instead of calling a setter that has code.
         var type = Nullable.GetUnderlyingType(member.Type) ?? member.Type;
+        if (member is { IsConverted: false, IsPresent: null } && SetterProbe.For(Type, member.Property) is not null)
+        {
+            return Scalars.Includes(type) || !type.IsValueType;
+        }
+
+        // JSON sets a scalar that has no public setter, and fills an object that it could create.
         return member is { Property.Writable: false, IsArgument: false, IsConverted: false } && !Scalars.Includes(type)
             && (type.IsValueType || Contracts.Of(type).DefaultCreator is null);
     }
