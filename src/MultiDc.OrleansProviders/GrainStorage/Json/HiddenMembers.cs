@@ -3,6 +3,7 @@ using System.Runtime.Serialization;
 using MultiDc.OrleansProviders.GrainStorage.Serialization.Shapes;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Serialization;
+using Stj = System.Text.Json.Serialization;
 
 namespace MultiDc.OrleansProviders.GrainStorage.Json;
 
@@ -51,7 +52,8 @@ internal static class HiddenMembers
         value is not (null or string) && Array.Exists(getters, getter => ReferenceEquals(getter.GetValue(owner), value));
 
     public static bool IsIgnored(MemberInfo member) =>
-        member.IsDefined(typeof(JsonIgnoreAttribute)) || member.IsDefined(typeof(System.Text.Json.Serialization.JsonIgnoreAttribute))
+        member.IsDefined(typeof(JsonIgnoreAttribute))
+        || member.GetCustomAttribute<Stj.JsonIgnoreAttribute>() is { Condition: Stj.JsonIgnoreCondition.Always }
         || member.IsDefined(typeof(IgnoreDataMemberAttribute)) || member.IsDefined(typeof(NonSerializedAttribute));
 
     public static bool IsBehindIgnoredProperty(MemberInfo member) => Array.Exists(

@@ -161,6 +161,7 @@ internal sealed class StateComparer
             types?.Add(shape.Type);
             visit?.Invoke(shape, written, read, path);
             CompareMembers(shape, written, read, path);
+            EnqueueUnlessSame(shape.InlineItems?.Invoke(written), shape.InlineItems?.Invoke(read), path);
         }
     }
 
@@ -218,6 +219,11 @@ internal sealed class StateComparer
             if (copy is null || (copy is Delegate created && created.Method != (value as Delegate)?.Method))
             {
                 Report(path.To(member), Severity.Expected, Cause.Resource);
+            }
+            else if (value is not (null or Delegate) && !Platform.Owns(value.GetType()))
+            {
+                // A class can be registered as a service and still hold data.
+                Enqueue(value, copy, path.To(member));
             }
         }
         else if (FillCaches(shape, member, written) && FillCaches(shape, member, read))

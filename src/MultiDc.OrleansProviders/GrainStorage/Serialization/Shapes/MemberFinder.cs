@@ -196,9 +196,11 @@ internal sealed class MemberFinder
             return null;
         }
 
-        if (kind == ShapeKind.Collection && TypeShape.DefinesEquality(type) && !field.Name.StartsWith('<') && !field.IsPublic)
+        var isPlainValue = Scalars.Includes(Nullable.GetUnderlyingType(field.FieldType) ?? field.FieldType) && !field.FieldType.IsArray;
+        if (kind == ShapeKind.Collection && TypeShape.DefinesEquality(type) && !isPlainValue && !field.Name.StartsWith('<')
+            && !field.IsPublic)
         {
-            // Such a collection is defined by its items. Its fields hold their layout, such as the balance of a tree.
+            // Such a collection is defined by its items. Its objects hold their layout, such as the balance of a tree.
             return null;
         }
 

@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using MultiDc.OrleansProviders.GrainStorage.Json;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Serialization;
@@ -59,6 +60,12 @@ internal sealed class TypeShape
             }
         }
 
+        if (type.IsDefined(typeof(InlineArrayAttribute)) || type.IsDefined(typeof(UnsafeValueTypeAttribute)))
+        {
+            InlineItems = typeof(TypeShape).GetMethod(nameof(ItemsIn), BindingFlags.Static | BindingFlags.NonPublic)!
+                .MakeGenericMethod(type, type.GetFields(ObjectFields.Declared)[0].FieldType).CreateDelegate<Func<object, Array>>();
+        }
+
         IsPlatform = Platform.Owns(type);
         HasReliableEquality = !type.IsGenericType && (Platform.IsDotNet(type) || (IsPlatform && type.IsValueType)) && DefinesEquality(type);
         PrintsItsMembers = Contract is JsonObjectContract
@@ -96,6 +103,9 @@ internal sealed class TypeShape
     public Surrogate? Surrogate { get; }
 
     public CollectionShape? Collection { get; }
+
+    /// <summary>Copies the items of an inline array or a fixed buffer, of which only the first is a field.</summary>
+    public Func<object, Array>? InlineItems { get; }
 
     public StateMember[] Members { get; } = [];
 
@@ -144,6 +154,13 @@ internal sealed class TypeShape
         }
 
         return visible == typeof(object) || visible == typeof(ValueType) || visible == typeof(Enum) ? type : visible;
+    }
+
+    private static TItem[] ItemsIn<TBuffer, TItem>(object buffer)
+        where TBuffer : struct
+    {
+        ref var first = ref Unsafe.As<TBuffer, TItem>(ref Unsafe.Unbox<TBuffer>(buffer));
+        return MemoryMarshal.CreateSpan(ref first, Unsafe.SizeOf<TBuffer>() / Unsafe.SizeOf<TItem>()).ToArray();
     }
 
     private static bool IsUnmarked(StateMember member) =>

@@ -51,6 +51,11 @@ internal sealed class TypeShapes(JsonSerializerSettings settings, IServiceProvid
             return false;
         }
 
+        if (type.IsValueType)
+        {
+            return type.Namespace?.StartsWith("System.Threading", StringComparison.Ordinal) == true;
+        }
+
         return (Platform.Owns(type) && type.IsAssignableTo(typeof(IDisposable))) || services?.IsService(type) == true
             || Array.Exists(ResourceNamespaces, one => type.Namespace?.StartsWith(one, StringComparison.Ordinal) == true);
     }
