@@ -187,11 +187,24 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
             : stored;
     }
 
-    // If the state has changed since, the write fails anyway.
-    private async Task<Remainder> ReadRemainderAsync<T>(string key, StateETag etag, CancellationToken cancellationToken) =>
-        await store.ReadAsync(key, cancellationToken) is { } stored && stored.ETag == etag
-            ? Serializer.DeserializeForWrite<T>(new(stored.Content)).Remainder
-            : Remainder.None;
+    // For an activation that has migrated here with its state. If that has changed since, the write fails anyway.
+    private async Task<Remainder> ReadRemainderAsync<T>(string key, StateETag etag, CancellationToken cancellationToken)
+    {
+        if (await store.ReadAsync(key, cancellationToken) is not { } stored || stored.ETag != etag)
+        {
+            return Remainder.None;
+        }
+
+        var (state, remainder) = Serializer.DeserializeForWrite<T>(new(stored.Content));
+        if (Serializer.FindLostInTransit(state) is { } lost)
+        {
+            throw new InconsistentStateException(
+                $"The state '{key}' was not changed, because Orleans has migrated this activation without {lost}. Retry the call: the "
+                + "next activation reads what is stored. To avoid this, mark that member with [Id].", null, etag.Text);
+        }
+
+        return remainder;
+    }
 
     private async Task<StateETag> LoadAsync<T>(
         string stateName, IGrainContext grain, IGrainState<T> grainState, CancellationToken cancellationToken)

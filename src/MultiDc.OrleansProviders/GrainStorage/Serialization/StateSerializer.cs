@@ -87,6 +87,9 @@ internal sealed class StateSerializer : IGrainStorageSerializer
         return (state, Remainder.Of(shapes, state, read));
     }
 
+    /// <inheritdoc cref="BinaryState.FindLostInTransit{T}"/>
+    public StatePath? FindLostInTransit<T>(T state) => compatible is null ? null : binary.FindLostInTransit(state);
+
     /// <inheritdoc cref="AreEqual{T}"/>
     public bool AreEqual(Type state, BinaryData one, BinaryData other) =>
         typeof(StateSerializer).GetMethod(nameof(AreEqual), [typeof(BinaryData), typeof(BinaryData)])!.MakeGenericMethod(state)

@@ -83,6 +83,19 @@ internal sealed class BinaryState(Serializer orleans, TypeShapes shapes)
         }
     }
 
+    /// <summary>A value that Orleans loses when it sends the state to another silo. Null if there is none, or if sending fails.</summary>
+    public StatePath? FindLostInTransit<T>(T state)
+    {
+        using var session = orleans.SessionPool.GetSession();
+        if (TrySerialize(state, session) is not { } sent)
+        {
+            return null;
+        }
+
+        var received = orleans.Deserialize<T>(sent.Span[Header.Length..]);
+        return StateComparer.Compare(shapes, state, received).Find(static one => one.IsInStoredData)?.Path;
+    }
+
     private ReadOnlyMemory<byte>? TrySerialize<T>(T state, SerializerSession session)
     {
         try
