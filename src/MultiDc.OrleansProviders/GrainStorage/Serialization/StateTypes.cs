@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Client;
@@ -150,17 +151,22 @@ internal sealed partial class StateTypes(IServiceProvider services, TypeShapes s
         }
 
         parts.AddRange(shape.Members.Where(IsStored).Select(static member => member.Type));
-
-        // The cases of an F# union are one declared type, although the compiler makes them subclasses.
-        if (shape.Contract.InternalConverter is Newtonsoft.Json.Converters.DiscriminatedUnionConverter)
+        if (shape.IsUnion)
         {
-            parts.AddRange(type.GetNestedTypes(BindingFlags.Public | BindingFlags.NonPublic)
-                .Where(one => one.BaseType?.HasSameMetadataDefinitionAs(type) == true)
-                .Select(one => one.IsGenericTypeDefinition ? one.MakeGenericType(type.GenericTypeArguments) : one));
+            parts.AddRange(type.GetConstructors().SelectMany(static one => one.GetParameters()).Select(static one => one.ParameterType));
         }
 
+        parts.AddRange(SubclassesDeclaredBy(shape)
+            .Select(one => one.IsGenericTypeDefinition ? Contracts.TryGet(() => one.MakeGenericType(type.GenericTypeArguments)) : one)
+            .OfType<Type>().Where(type.IsAssignableFrom));
         return parts;
     }
+
+    // No other assembly can add to the cases of a closed class or of an F# union.
+    private static Type[] SubclassesDeclaredBy(TypeShape shape) =>
+        shape.Contract.InternalConverter is Newtonsoft.Json.Converters.DiscriminatedUnionConverter
+            ? shape.Type.GetNestedTypes(BindingFlags.Public | BindingFlags.NonPublic)
+            : shape.Type.GetCustomAttribute<IsClosedTypeAttribute>(inherit: false)?.DerivedTypes ?? [];
 
     private bool IsStored(StateMember member) =>
         member.Role == MemberRole.Data || ((member.Property ?? member.Storage) is not null && !shapes.IsResourceIn(member, member.Type));

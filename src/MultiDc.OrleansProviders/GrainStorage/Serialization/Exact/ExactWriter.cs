@@ -163,7 +163,7 @@ internal sealed class ExactWriter(TypeShapes shapes, StateBinder binder, ExactPl
         }
         else
         {
-            WriteParts(value, shape, slot, byFields, widens);
+            WriteParts(value, shape, slot, byFields, widens && !shape.IsUnion);
         }
     }
 

@@ -16,6 +16,7 @@ internal static class Scalars
         Parser<sbyte>(), Parser<short>(), Parser<int>(), Parser<long>(), Parser<Int128>(), Parser<nint>(), Parser<BigInteger>(),
         Parser<byte>(), Parser<ushort>(), Parser<uint>(), Parser<ulong>(), Parser<UInt128>(), Parser<nuint>(),
         Parser<Half>(), Parser<float>(), Parser<double>(), Parser<decimal>(),
+        Parser<BFloat16>(), Parser<Decimal32>(), Parser<Decimal64>(), Parser<Decimal128>(),
         Parser<TimeSpan>(), Parser<DateOnly>(), Parser<TimeOnly>(), Parser<DateTimeOffset>(),
         new(typeof(DateTime), static text => DateTime.Parse(text, Invariant, DateTimeStyles.RoundtripKind)),
         new(typeof(byte[]), Convert.FromBase64String),

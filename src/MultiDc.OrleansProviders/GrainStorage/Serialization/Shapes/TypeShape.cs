@@ -67,6 +67,7 @@ internal sealed class TypeShape
         }
 
         IsPlatform = Platform.Owns(type);
+        IsUnion = type.IsDefined(typeof(UnionAttribute));
         HasReliableEquality = !type.IsGenericType && (Platform.IsDotNet(type) || (IsPlatform && type.IsValueType)) && DefinesEquality(type);
         PrintsItsMembers = Contract is JsonObjectContract
             && (type.IsAssignableTo(typeof(ITuple))
@@ -90,6 +91,9 @@ internal sealed class TypeShape
     public bool DeclaresConverter { get; }
 
     public bool IsPlatform { get; }
+
+    /// <summary>True for a C# union. Its value is declared as object, and its constructors take the cases.</summary>
+    public bool IsUnion { get; }
 
     /// <summary>An application's <c>Equals</c> is never relied on, because it often compares only an id.</summary>
     public bool HasReliableEquality { get; }
