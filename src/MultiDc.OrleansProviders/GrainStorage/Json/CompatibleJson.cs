@@ -48,7 +48,7 @@ internal sealed class CompatibleJson
             }
         }
 
-        readingFormat1 = new(settings) { ContractResolver = UnknownJson.NewReportingResolver() };
+        readingFormat1 = new(settings) { ContractResolver = new UnknownJson.ReportingResolver() };
         reading = new(complete) { ContractResolver = new ReadingResolver(shapes, runsCallbacks: true) };
         readingWithoutCallbacks = new(complete) { ContractResolver = new ReadingResolver(shapes, runsCallbacks: false) };
     }

@@ -14,9 +14,7 @@ namespace MultiDc.OrleansProviders.GrainStorage.Json;
 internal static class HiddenMembers
 {
     // Orleans' own types rebuild their private members, and an application could not change them.
-    public static bool HasId(MemberInfo member) =>
-        member.IsDefined(typeof(IdAttribute))
-        && member.Module.Assembly.GetCustomAttribute<AssemblyProductAttribute>()?.Product != "Microsoft Orleans";
+    public static bool HasId(MemberInfo member) => member.IsDefined(typeof(IdAttribute)) && !Platform.IsOrleans(member.DeclaringType!);
 
     public static bool IsState(MemberInfo member) => HasId(member) && !IsIgnored(member) && !IsBehindIgnoredProperty(member);
 

@@ -42,9 +42,6 @@ internal static class UnknownJson
         }
     }
 
-    /// <summary>For format 1, which is otherwise read as Orleans reads it.</summary>
-    public static IContractResolver NewReportingResolver() => new ReportingResolver();
-
     // An earlier version may have had a setter where this one has a private field of the same name.
     private static bool ShowsField(JsonObjectContract contract, JsonProperty property) =>
         property is { Ignored: false, Readable: true, Writable: false } && contract.Properties.Any(one =>
@@ -69,7 +66,8 @@ internal static class UnknownJson
         },
     };
 
-    private sealed class ReportingResolver : DefaultContractResolver
+    /// <summary>For format 1, which is otherwise read as Orleans reads it.</summary>
+    public sealed class ReportingResolver : DefaultContractResolver
     {
         protected override JsonObjectContract CreateObjectContract(Type objectType)
         {

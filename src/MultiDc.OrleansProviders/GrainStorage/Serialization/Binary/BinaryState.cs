@@ -136,7 +136,7 @@ internal sealed class BinaryState(Serializer orleans, TypeShapes shapes)
             return $"{path} uses [JsonConverter], which Orleans would bypass.";
         }
 
-        if (FindUnmarked(shape, written) is { } unmarked)
+        if (Array.Find(shape.UnmarkedMembers, one => shapes.HoldsData(one, one.Get(written))) is { } unmarked)
         {
             return $"{path}.{unmarked.Name} has no [Id], so it would change with its initializer.";
         }
@@ -151,19 +151,6 @@ internal sealed class BinaryState(Serializer orleans, TypeShapes shapes)
             if (usesOtherConstructor || (needsCode && StateComparer.Lacks(field, written, read)))
             {
                 return $"{path}.{field.Name} has no [Id], and would lose what a constructor or setter may have put there.";
-            }
-        }
-
-        return null;
-    }
-
-    private StateMember? FindUnmarked(TypeShape shape, object written)
-    {
-        foreach (var member in shape.UnmarkedMembers)
-        {
-            if (shapes.HoldsData(member, member.Get(written)))
-            {
-                return member;
             }
         }
 

@@ -27,7 +27,7 @@ internal sealed class CollectionShape
     private readonly ComparerSlot[] comparers;
     private readonly object? unset;
 
-    private CollectionShape(Type type)
+    public CollectionShape(Type type)
     {
         var element = type.GetElementType() ?? ArgumentsOf(type, typeof(IEnumerable<>))?[0] ?? typeof(object);
         ValueType = element;
@@ -70,8 +70,6 @@ internal sealed class CollectionShape
 
     /// <summary>True if an equal collection can enumerate its items in another order.</summary>
     public bool IsUnordered { get; }
-
-    public static CollectionShape For(Type type) => new(type);
 
     public static bool IsPriorityQueue(Type type) => Is(type, typeof(PriorityQueue<,>));
 

@@ -45,7 +45,7 @@ internal sealed class TypeShape
         Kind = FindKind();
         if (Kind == ShapeKind.Collection)
         {
-            Collection = CollectionShape.For(type);
+            Collection = new(type);
         }
 
         if (Kind == ShapeKind.Object || Collection?.StoredType == type || (Kind == ShapeKind.Converted && !HasConverter))

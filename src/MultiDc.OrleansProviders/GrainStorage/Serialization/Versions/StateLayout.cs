@@ -66,8 +66,6 @@ internal sealed class StateLayout
     /// <summary>The parts that have an identity.</summary>
     public Dictionary<object, StatePart> Objects { get; } = new(ReferenceEqualityComparer.Instance);
 
-    public bool HasUnknown => Parts.Exists(static one => one.Unknown.Length > 0);
-
     private static IEnumerable<(object? Place, object? Value)> ValuesIn(TypeShapes shapes, ItemMatcher matcher, StatePart part)
     {
         var (shape, owner) = (part.Shape, part.Value);
