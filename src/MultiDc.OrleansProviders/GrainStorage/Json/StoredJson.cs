@@ -61,7 +61,7 @@ internal sealed class StoredJson
         return names.Count == 0 ? null : Rewrite(member => names.GetValueOrDefault(next++, member.Name), static (_, _) => null);
     }
 
-    /// <summary>The JSON in which each missed object is also defined where it is first needed, or null if there is no such object.</summary>
+    /// <summary>The JSON in which each missed object is also defined where it is first needed. Null if there is none.</summary>
     public byte[]? DefineMissed(ObjectIds ids)
     {
         var places = ids.Missed.Select(end => members.ElementAtOrDefault(~positions.BinarySearch(end) - 1).Owner)
