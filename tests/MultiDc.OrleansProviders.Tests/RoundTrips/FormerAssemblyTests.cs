@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using MultiDc.Grains;
 
 namespace MultiDc.OrleansProviders.Tests.RoundTrips;
@@ -19,6 +20,17 @@ public sealed class FormerAssemblyTests : StoredStateTests
         const string Stored = """{"$id":"1","$type":"MultiDc.Routing.DatacenterOptions, MultiDc.Routing","Name":"east"}""";
         var refusal = Assert.Throws<Newtonsoft.Json.JsonSerializationException>(() => OfOrleans.Deserialize<object>(new(Stored)));
         Assert.Contains("allow", $"{refusal}", StringComparison.OrdinalIgnoreCase);
+    }
+
+    [Fact]
+    public async Task A_state_names_the_assembly_in_which_the_previous_runtime_finds_the_type()
+    {
+        const string Core = "System.Private.CoreLib";
+        const string Start = $"[System.Collections.Concurrent.ConcurrentDictionary`2[[System.Int32, {Core}],";
+        const string End = "], System.Collections.Concurrent]";
+        List<ConcurrentDictionary<int, ConcurrentDictionary<int, int>>> state = [new() { [1] = new() { [2] = 3 } }];
+        Assert.Equal(3, (await RoundTripAsync(Json, state))[0][1][2]);
+        Assert.Contains($"List`1[{Start}{Start}[System.Int32, {Core}]{End}{End}], {Core}", await StoredAsync(), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -40,6 +40,7 @@ internal sealed partial class StateTypes(IServiceProvider services, TypeShapes s
         {
             binder.BindToName(one, out var assembly, out var name);
             var qualified = AssemblyDetails().Replace(assembly is null ? name! : $"{name}, {assembly}", "");
+            qualified = AssemblyOfConcurrentDictionary().Replace(qualified, ", System.Collections.Concurrent");
             return MovedType().Replace(qualified, WithFormerAssembly);
         },
         configured);
@@ -96,6 +97,11 @@ internal sealed partial class StateTypes(IServiceProvider services, TypeShapes s
 
     [GeneratedRegex(@", (Version|Culture|PublicKeyToken)=[^,\]]*")]
     private static partial Regex AssemblyDetails();
+
+    // .NET 11 has moved this class, and silos on .NET 10 find it only in its former assembly. The group "open" balances its brackets.
+    [GeneratedRegex(
+        @"(?<=\.ConcurrentDictionary`2(?(open)(?!))((?<-open>\[)|(?<open>\])|(?(open)[^\[\]]|(?!)))*), System\.Private\.CoreLib")]
+    private static partial Regex AssemblyOfConcurrentDictionary();
 
     // The types of MultiDc.Client whose namespace is not MultiDc.Client, or arrays of them.
     [GeneratedRegex(@"(?<type>(?<![\w.])MultiDc\.(?!Client\.)[\w.+]+(\[,*\])*), MultiDc\.Client(?![\w.])")]
