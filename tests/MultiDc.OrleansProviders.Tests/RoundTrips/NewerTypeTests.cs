@@ -1,23 +1,22 @@
 using System.Globalization;
 using System.Numerics;
-using Microsoft.Extensions.Hosting;
 
 namespace MultiDc.OrleansProviders.Tests.RoundTrips;
 
-/// <summary>Unions, and the numbers of .NET 11. Orleans permits this assembly, so one case of the union comes from another.</summary>
+/// <summary>The numbers of .NET 11, and unions. <c>MultiDc.StateCorpus</c> checks that their cases are permitted.</summary>
 [Trait("Tier", "quick")]
 public sealed class NewerTypeTests : StoredStateTests
 {
-    internal union Choice(int, string, HostOptions);
+    internal union Choice(int, string, Chirp);
 
     [Fact]
     public async Task A_union_keeps_each_of_its_cases()
     {
         foreach (var silo in new[] { Json, Binary, Lenient })
         {
-            var read = await RoundTripAsync<List<Choice>>(silo, [1, "a", new HostOptions { ServicesStartConcurrently = true }, default]);
+            var read = await RoundTripAsync<List<Choice>>(silo, [1, "a", new Chirp("hello"), default]);
             Assert.Equal<object?>([1, "a", null], [read[0].Value, read[1].Value, read[3].Value]);
-            Assert.True(Assert.IsType<HostOptions>(read[2].Value).ServicesStartConcurrently);
+            Assert.Equal("hello", Assert.IsType<Chirp>(read[2].Value).Text);
         }
     }
 
