@@ -1,6 +1,5 @@
 using System.Reflection;
 using Orleans.Storage;
-using static MultiDc.OrleansProviders.Tests.RoundTrips.UnmarkedMemberTests;
 
 namespace MultiDc.OrleansProviders.Tests.Deployments;
 
@@ -30,17 +29,28 @@ public sealed class MigratedActivationTests : TwoVersionTests, IGrainContextAcce
     public async Task Its_first_write_does_not_erase_a_field_that_the_migration_has_dropped()
     {
         Activations = this;
-        var before = new GrainState<MarkedCoupon>(new());
+        var before = new GrainState<Coupon>(new());
         before.State!.TryUse();
         await WriteAsync(Old, before);
 
         GrainContext = Activation.Create();
-        var after = new GrainState<MarkedCoupon>(new(), before.ETag) { RecordExists = true };
+        var after = new GrainState<Coupon>(new(), before.ETag) { RecordExists = true };
         var failure = await Assert.ThrowsAsync<InconsistentStateException>(() => WriteAsync(Old, after));
         Assert.Contains("State.used", failure.Message, StringComparison.Ordinal);
 
         GrainContext = Activation.Create();
-        await ChangeAsync<MarkedCoupon>(Old, static coupon => Assert.False(coupon.TryUse()));
+        await ChangeAsync<Coupon>(Old, static coupon => Assert.False(coupon.TryUse()));
+    }
+
+    [GenerateSerializer]
+    internal sealed class Coupon
+    {
+        private bool used;
+
+        [Id(0)]
+        public int Percent { get; set; }
+
+        public bool TryUse() => !Interlocked.Exchange(ref used, true);
     }
 
     /// <summary>An activation that has only an id and its components.</summary>

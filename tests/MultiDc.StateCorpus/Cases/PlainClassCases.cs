@@ -11,8 +11,8 @@ internal static class PlainClassCases
         corpus.Everywhere("plain/class", () => new Balance { Credit = 5 }, v => Print(v.Credit));
         corpus.Everywhere("plain/record", () => new Address("Oslo", Tier.Gold), Print);
         corpus.Member("plain/struct", () => new Cell { Row = 1 }, v => Print(v.Row));
-        corpus.Member("plain/union", () => new Contact(new Address("Oslo", Tier.Gold)), v => Print(v.Value));
-        corpus.Root("plain/union", () => new Contact(7), v => $"{v.Value} | {v.Value is int}");
+        corpus.Member("plain/union", () => new Recipient(new Address("Oslo", Tier.Gold)), v => Print(v.Value));
+        corpus.Root("plain/union", () => new Recipient(7), v => $"{v.Value} | {v.Value is int}");
         corpus.Add("plain/closed", () => new List<Payment> { new Cash(5), new DebitCard(new("Oslo", Tier.Gold)) }, InOrder);
         corpus.Add("plain/closed-generic", () => new Envelope<Answer<Tier>>(new Found<Tier>(Tier.Gold)), Print);
         corpus.Key("plain/enum", Tier.Gold, Print);

@@ -19,7 +19,7 @@ public sealed record Address(string City, Tier Tier);
 
 public sealed record Envelope<T>(T Content);
 
-public union Contact(Address, Balance, int);
+public union Recipient(Address, Balance, int);
 
 public closed record Payment;
 
