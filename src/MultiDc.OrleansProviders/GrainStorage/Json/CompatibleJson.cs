@@ -157,7 +157,7 @@ internal sealed class CompatibleJson
     {
         using var call = new JsonCall(shapes);
         var state = Deserialize(content, target, call.Ids);
-        call.Skipped.RemoveAll(static one => !one.IsMissing());
+        call.Skipped.RemoveAll(one => !one.IsMissing() || (target.SkipsGetters && one.Getter is not null));
         if (call.Ids.Missed.Count == 0 && !call.Skipped.Exists(one => read.PrecedesWrite || StoredJson.FindNamesake(one) is not null))
         {
             return state;
@@ -166,7 +166,15 @@ internal sealed class CompatibleJson
         var stored = (StoredJson?)Contracts.TryGet(() => new StoredJson(content));
         if ((stored?.Respell(call.Skipped) ?? stored?.DefineMissed(call.Ids)) is { } corrected)
         {
-            return Read(corrected, target, read);
+            try
+            {
+                return Read(corrected, target, read);
+            }
+            catch (JsonException) when (call.Skipped.Exists(static one => one.Getter is not null))
+            {
+                // Release 0.6.0 wrote what a getter showed even if that could not be read, such as events of a type that is not permitted.
+                return Read(content, target with { SkipsGetters = true }, read);
+            }
         }
 
         var source = new StoredSource(StoredForm.Json, call.Ids.Read);
@@ -249,5 +257,5 @@ internal sealed class CompatibleJson
     }
 
     private readonly record struct Target(
-        Type Type, JsonSerializerSettings Settings, EnumTranslation? Enums = null, object? Existing = null);
+        Type Type, JsonSerializerSettings Settings, EnumTranslation? Enums = null, object? Existing = null, bool SkipsGetters = false);
 }

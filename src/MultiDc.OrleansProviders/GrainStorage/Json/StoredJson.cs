@@ -49,16 +49,25 @@ internal sealed class StoredJson
     public byte[]? Respell(List<SkippedMember> skipped)
     {
         Dictionary<int, string> names = [];
+        HashSet<int> shown = [];
         foreach (var one in skipped)
         {
             if (FindNamesake(one) is { } name && IndexOf(one) is { } index && !members[index].Owner.TryGetProperty(name, out _))
             {
-                names[index] = name;
+                var offset = OffsetOf(members[index].Member.Value);
+                names[offset] = name;
+                if (one.Getter is not null)
+                {
+                    shown.Add(offset);
+                }
             }
         }
 
-        var next = 0;
-        return names.Count == 0 ? null : Rewrite(member => names.GetValueOrDefault(next++, member.Name), static (_, _) => null);
+        return names.Count == 0 ? null : Rewrite(member => names.GetValueOrDefault(OffsetOf(member.Value), member.Name), WithoutType);
+
+        // A getter may return another kind of collection than its field holds.
+        JsonElement? WithoutType(JsonElement value, bool isInReplacement) =>
+            shown.Contains(OffsetOf(value)) && IdOf(value, Id) is null && value.TryGetProperty("$values", out var items) ? items : null;
     }
 
     /// <summary>The JSON in which each missed object is also defined where it is first needed. Null if there is none.</summary>
@@ -120,14 +129,19 @@ internal sealed class StoredJson
 
         void Copy(JsonElement value, bool isInReplacement)
         {
+            if (value.ValueKind == JsonValueKind.Object && replace(value, isInReplacement) is { } replacement)
+            {
+                value = replacement;
+                isInReplacement = true;
+            }
+
             if (value.ValueKind == JsonValueKind.Object)
             {
-                var replacement = replace(value, isInReplacement);
                 writer.WriteStartObject();
-                foreach (var member in (replacement ?? value).EnumerateObject())
+                foreach (var member in value.EnumerateObject())
                 {
                     writer.WritePropertyName(nameOf(member));
-                    Copy(member.Value, isInReplacement || replacement is not null);
+                    Copy(member.Value, isInReplacement);
                 }
 
                 writer.WriteEndObject();

@@ -73,7 +73,32 @@ internal static class UnknownJson
         {
             var contract = base.CreateObjectContract(objectType);
             ReportFrom(contract);
+
+            // Newtonsoft.Json also reports a default that it has read and ignored, and fails if that was an object or an array.
+            foreach (var property in contract.Properties)
+            {
+                if (property is { Ignored: false, Writable: true, DefaultValueHandling: null, PropertyType.IsValueType: true }
+                    && Contracts.Of(property.PropertyType) is not JsonPrimitiveContract)
+                {
+                    property.DefaultValueHandling = Newtonsoft.Json.DefaultValueHandling.Include;
+                    property.ValueProvider = new UnlessDefault(property.ValueProvider!, property.PropertyType);
+                }
+            }
+
             return contract;
+        }
+    }
+
+    private sealed class UnlessDefault(IValueProvider inner, Type type) : IValueProvider
+    {
+        public object? GetValue(object target) => inner.GetValue(target);
+
+        public void SetValue(object target, object? value)
+        {
+            if (!Equals(value, Activator.CreateInstance(type)))
+            {
+                inner.SetValue(target, value);
+            }
         }
     }
 }
