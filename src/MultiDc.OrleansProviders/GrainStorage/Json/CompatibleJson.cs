@@ -43,12 +43,12 @@ internal sealed class CompatibleJson
         {
             foreach (var writesUnknown in choices)
             {
-                var resolver = new WritingResolver(shapes, includesHidden, writesUnknown);
+                var resolver = new WritingResolver(shapes, types, includesHidden, writesUnknown);
                 writing[(includesHidden, writesUnknown)] = new(complete) { ContractResolver = resolver };
             }
         }
 
-        readingFormat1 = new(settings) { ContractResolver = UnknownJson.NewReportingResolver() };
+        readingFormat1 = new(settings) { ContractResolver = new UnknownJson.ReportingResolver() };
         reading = new(complete) { ContractResolver = new ReadingResolver(shapes, runsCallbacks: true) };
         readingWithoutCallbacks = new(complete) { ContractResolver = new ReadingResolver(shapes, runsCallbacks: false) };
     }
@@ -157,22 +157,32 @@ internal sealed class CompatibleJson
     {
         using var call = new JsonCall(shapes);
         var state = Deserialize(content, target, call.Ids);
-        call.Skipped.RemoveAll(static one => !one.IsMissing());
-        if (call.Skipped.Count == 0 || (!read.PrecedesWrite && call.Skipped.TrueForAll(static one => StoredJson.FindNamesake(one) is null)))
+        call.Skipped.RemoveAll(one => !one.IsMissing() || (target.SkipsGetters && one.Getter is not null));
+        if (call.Ids.Missed.Count == 0 && !call.Skipped.Exists(one => read.PrecedesWrite || StoredJson.FindNamesake(one) is not null))
         {
             return state;
         }
 
         var stored = (StoredJson?)Contracts.TryGet(() => new StoredJson(content));
-        if (stored?.Respell(call.Skipped) is { } respelled)
+        if ((stored?.Respell(call.Skipped) ?? stored?.DefineMissed(call.Ids)) is { } corrected)
         {
-            return Read(respelled, target, read);
+            try
+            {
+                return Read(corrected, target, read);
+            }
+            catch (JsonException) when (call.Skipped.Exists(static one => one.Getter is not null))
+            {
+                // Release 0.6.0 wrote what a getter showed even if that could not be read, such as events of a type that is not permitted.
+                return Read(content, target with { SkipsGetters = true }, read);
+            }
         }
 
         var source = new StoredSource(StoredForm.Json, call.Ids.Read);
-        foreach (var skipped in call.Skipped.Where(one => !shapes.Of(one.Contract.UnderlyingType).Declares(one.Name)))
+        call.Skipped.RemoveAll(one => !read.PrecedesWrite || shapes.Of(one.Contract.UnderlyingType).Declares(one.Name));
+        var added = call.Skipped.Count == 0 ? [] : FindAddedByConverters(content, target with { Existing = null });
+        foreach (var skipped in call.Skipped.Where(one => !added.Contains((one.Contract.UnderlyingType, one.Name))))
         {
-            if (call.Ids.HasMissedObject)
+            if (call.Ids.Missed.Count > 0)
             {
                 read.Obstacle ??= UnknownMemberException.Describe(skipped.Name, "it shares an object with another member");
             }
@@ -189,11 +199,30 @@ internal sealed class CompatibleJson
         return state;
     }
 
+    // A converter may add a member that no class has, such as the name of a subclass. This version then writes that member itself.
+    private HashSet<(Type Owner, string Name)> FindAddedByConverters(ReadOnlyMemory<byte> content, Target target)
+    {
+        using var call = new JsonCall(shapes) { Write = new(shapes) };
+        try
+        {
+            var again = Serialize(Deserialize(content, target, new()), target.Type, writing[(false, false)], call);
+            call.Skipped.Clear();
+            Deserialize(again, new(target.Type, reading), new());
+            return [.. call.Skipped.Select(static one => (one.Contract.UnderlyingType, one.Name))];
+        }
+        catch (Exception exception) when (exception is not OutOfMemoryException)
+        {
+            // All of them count as unknown, so a write keeps them or fails.
+            return [];
+        }
+    }
+
     private object? Deserialize(ReadOnlyMemory<byte> content, Target target, ObjectIds ids)
     {
         try
         {
             using var reader = ReaderOf(content);
+            ids.Reader = reader;
             var serializer = NewSerializer(target.Settings, target.Type, ids);
             serializer.CheckAdditionalContent = true;
             if (target.Enums is { } enums)
@@ -228,5 +257,5 @@ internal sealed class CompatibleJson
     }
 
     private readonly record struct Target(
-        Type Type, JsonSerializerSettings Settings, EnumTranslation? Enums = null, object? Existing = null);
+        Type Type, JsonSerializerSettings Settings, EnumTranslation? Enums = null, object? Existing = null, bool SkipsGetters = false);
 }

@@ -42,9 +42,6 @@ internal static class UnknownJson
         }
     }
 
-    /// <summary>For format 1, which is otherwise read as Orleans reads it.</summary>
-    public static IContractResolver NewReportingResolver() => new ReportingResolver();
-
     // An earlier version may have had a setter where this one has a private field of the same name.
     private static bool ShowsField(JsonObjectContract contract, JsonProperty property) =>
         property is { Ignored: false, Readable: true, Writable: false } && contract.Properties.Any(one =>
@@ -69,13 +66,39 @@ internal static class UnknownJson
         },
     };
 
-    private sealed class ReportingResolver : DefaultContractResolver
+    /// <summary>For format 1, which is otherwise read as Orleans reads it.</summary>
+    public sealed class ReportingResolver : DefaultContractResolver
     {
         protected override JsonObjectContract CreateObjectContract(Type objectType)
         {
             var contract = base.CreateObjectContract(objectType);
             ReportFrom(contract);
+
+            // Newtonsoft.Json also reports a default that it has read and ignored, and fails if that was an object or an array.
+            foreach (var property in contract.Properties)
+            {
+                if (property is { Ignored: false, Writable: true, DefaultValueHandling: null, PropertyType.IsValueType: true }
+                    && Contracts.Of(property.PropertyType) is not JsonPrimitiveContract)
+                {
+                    property.DefaultValueHandling = Newtonsoft.Json.DefaultValueHandling.Include;
+                    property.ValueProvider = new UnlessDefault(property.ValueProvider!, property.PropertyType);
+                }
+            }
+
             return contract;
+        }
+    }
+
+    private sealed class UnlessDefault(IValueProvider inner, Type type) : IValueProvider
+    {
+        public object? GetValue(object target) => inner.GetValue(target);
+
+        public void SetValue(object target, object? value)
+        {
+            if (!Equals(value, Activator.CreateInstance(type)))
+            {
+                inner.SetValue(target, value);
+            }
         }
     }
 }

@@ -62,11 +62,7 @@ internal sealed class BinaryState(Serializer orleans, TypeShapes shapes)
             string? obstacle = null;
             var differences = StateComparer.Compare(
                 shapes, state, orleans.Deserialize<T>(content.Span[Header.Length..]),
-                (shape, written, read, path) =>
-                {
-                    obstacle ??= FindObstacle(shape, written, read, path);
-                    write.Types.Add(shape.Type);
-                });
+                (shape, written, read, path) => obstacle ??= FindObstacle(shape, written, read, path), write.Types);
             if (obstacle is not null)
             {
                 return Attempt.Failed(obstacle);
@@ -85,6 +81,19 @@ internal sealed class BinaryState(Serializer orleans, TypeShapes shapes)
             var remedy = cause is CodecNotFoundException ? " Mark it with [GenerateSerializer], and its members with [Id]." : "";
             return Attempt.Failed(cause.Message + remedy);
         }
+    }
+
+    /// <summary>A value that Orleans loses when it sends the state to another silo. Null if there is none, or if sending fails.</summary>
+    public StatePath? FindLostInTransit<T>(T state)
+    {
+        using var session = orleans.SessionPool.GetSession();
+        if (TrySerialize(state, session) is not { } sent)
+        {
+            return null;
+        }
+
+        var received = orleans.Deserialize<T>(sent.Span[Header.Length..]);
+        return StateComparer.Compare(shapes, state, received).Find(static one => one.IsInStoredData)?.Path;
     }
 
     private ReadOnlyMemory<byte>? TrySerialize<T>(T state, SerializerSession session)
@@ -127,7 +136,7 @@ internal sealed class BinaryState(Serializer orleans, TypeShapes shapes)
             return $"{path} uses [JsonConverter], which Orleans would bypass.";
         }
 
-        if (FindUnmarked(shape, written) is { } unmarked)
+        if (Array.Find(shape.UnmarkedMembers, one => shapes.HoldsData(one, one.Get(written))) is { } unmarked)
         {
             return $"{path}.{unmarked.Name} has no [Id], so it would change with its initializer.";
         }
@@ -142,19 +151,6 @@ internal sealed class BinaryState(Serializer orleans, TypeShapes shapes)
             if (usesOtherConstructor || (needsCode && StateComparer.Lacks(field, written, read)))
             {
                 return $"{path}.{field.Name} has no [Id], and would lose what a constructor or setter may have put there.";
-            }
-        }
-
-        return null;
-    }
-
-    private StateMember? FindUnmarked(TypeShape shape, object written)
-    {
-        foreach (var member in shape.UnmarkedMembers)
-        {
-            if (shapes.HoldsData(member, member.Get(written)))
-            {
-                return member;
             }
         }
 

@@ -90,7 +90,6 @@ internal sealed class ExactWriter(TypeShapes shapes, StateBinder binder, ExactPl
             return;
         }
 
-        write.Types.Add(value.GetType());
         json.WriteStartObject();
         WriteType(value.GetType(), slot);
         json.WritePropertyName(ExactFormat.Value);
@@ -164,7 +163,7 @@ internal sealed class ExactWriter(TypeShapes shapes, StateBinder binder, ExactPl
         }
         else
         {
-            WriteParts(value, shape, slot, byFields, widens);
+            WriteParts(value, shape, slot, byFields, widens && !shape.IsUnion);
         }
     }
 

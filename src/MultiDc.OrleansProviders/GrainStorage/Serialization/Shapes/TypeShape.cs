@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using MultiDc.OrleansProviders.GrainStorage.Json;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Serialization;
@@ -44,7 +45,7 @@ internal sealed class TypeShape
         Kind = FindKind();
         if (Kind == ShapeKind.Collection)
         {
-            Collection = CollectionShape.For(type);
+            Collection = new(type);
         }
 
         if (Kind == ShapeKind.Object || Collection?.StoredType == type || (Kind == ShapeKind.Converted && !HasConverter))
@@ -59,7 +60,14 @@ internal sealed class TypeShape
             }
         }
 
+        if (type.IsDefined(typeof(InlineArrayAttribute)) || type.IsDefined(typeof(UnsafeValueTypeAttribute)))
+        {
+            InlineItems = typeof(TypeShape).GetMethod(nameof(ItemsIn), BindingFlags.Static | BindingFlags.NonPublic)!
+                .MakeGenericMethod(type, type.GetFields(ObjectFields.Declared)[0].FieldType).CreateDelegate<Func<object, Array>>();
+        }
+
         IsPlatform = Platform.Owns(type);
+        IsUnion = type.IsDefined(typeof(UnionAttribute));
         HasReliableEquality = !type.IsGenericType && (Platform.IsDotNet(type) || (IsPlatform && type.IsValueType)) && DefinesEquality(type);
         PrintsItsMembers = Contract is JsonObjectContract
             && (type.IsAssignableTo(typeof(ITuple))
@@ -84,6 +92,9 @@ internal sealed class TypeShape
 
     public bool IsPlatform { get; }
 
+    /// <summary>True for a C# union. Its value is declared as object, and its constructors take the cases.</summary>
+    public bool IsUnion { get; }
+
     /// <summary>An application's <c>Equals</c> is never relied on, because it often compares only an id.</summary>
     public bool HasReliableEquality { get; }
 
@@ -96,6 +107,9 @@ internal sealed class TypeShape
     public Surrogate? Surrogate { get; }
 
     public CollectionShape? Collection { get; }
+
+    /// <summary>Copies the items of an inline array or a fixed buffer, of which only the first is a field.</summary>
+    public Func<object, Array>? InlineItems { get; }
 
     public StateMember[] Members { get; } = [];
 
@@ -146,6 +160,13 @@ internal sealed class TypeShape
         return visible == typeof(object) || visible == typeof(ValueType) || visible == typeof(Enum) ? type : visible;
     }
 
+    private static TItem[] ItemsIn<TBuffer, TItem>(object buffer)
+        where TBuffer : struct
+    {
+        ref var first = ref Unsafe.As<TBuffer, TItem>(ref Unsafe.Unbox<TBuffer>(buffer));
+        return MemoryMarshal.CreateSpan(ref first, Unsafe.SizeOf<TBuffer>() / Unsafe.SizeOf<TItem>()).ToArray();
+    }
+
     private static bool IsUnmarked(StateMember member) =>
         member is { Role: MemberRole.Exposed or MemberRole.Private, MayCacheHashCode: false } && !Platform.Owns(member.Owner);
 
@@ -161,8 +182,14 @@ internal sealed class TypeShape
             return true;
         }
 
-        // JSON sets a scalar that has no public setter, and fills an object that it could create.
+        // JSON omits an empty value instead of calling a setter that has code.
         var type = Nullable.GetUnderlyingType(member.Type) ?? member.Type;
+        if (member is { IsConverted: false, IsPresent: null } && SetterProbe.For(Type, member.Property) is not null)
+        {
+            return Scalars.Includes(type) || !type.IsValueType;
+        }
+
+        // JSON sets a scalar that has no public setter, and fills an object that it could create.
         return member is { Property.Writable: false, IsArgument: false, IsConverted: false } && !Scalars.Includes(type)
             && (type.IsValueType || Contracts.Of(type).DefaultCreator is null);
     }
