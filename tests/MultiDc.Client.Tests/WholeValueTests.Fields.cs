@@ -1,5 +1,8 @@
 using System.Collections.ObjectModel;
+using System.Text;
+using System.Text.Encodings.Web;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 
 #pragma warning disable CA1051, CS0414, IDE0044, IDE1006 // These types are what applications write.
@@ -23,6 +26,65 @@ public sealed partial class WholeValueTests
     {
         var read = Json.Deserialize<List<LaterInvoice>>(Json.Serialize(new List<Invoice> { new(), new() }))!;
         Assert.All(read, static invoice => Assert.Equal((19, 5, 0.07), (invoice.ShowTax(), invoice.Fee, invoice.Rebate)));
+    }
+
+    [Fact]
+    public void A_reference_to_the_parent_does_not_keep_other_fields_from_being_stored()
+    {
+        var tree = new Branch { Child = new() };
+        Assert.Contains("\"tax@field\":19", Encoding.UTF8.GetString(Json.Serialize(tree).Span), StringComparison.Ordinal);
+        tree.Child.Raise();
+        Assert.Equal(21, Back(tree).Child!.Raise());
+    }
+
+    [Fact]
+    public void A_changed_helper_does_not_reset_the_other_fields()
+    {
+        Assert.Equal("""{"used@field":true}""", Encoding.UTF8.GetString(Json.Serialize(new WithPet().Use()).Span));
+
+        var stored = """{"used@field":true,"helper@field":{"rate":1}}"""u8.ToArray();
+        Assert.True(Json.Deserialize<WithPet>(stored)!.IsUsed());
+        Assert.Throws<NotSupportedException>(() => Json.Deserialize<WithRates>(stored));
+    }
+
+    [Fact]
+    public void An_ordinary_value_is_read_without_a_further_pass()
+    {
+        var stored = Json.Serialize(Enumerable.Range(0, 100).Select(static n => new Dog($"a_b@{n}", n)).ToList());
+        Assert.InRange(
+            AllocatedBy(() => Json.Deserialize<List<Dog>>(stored)),
+            0,
+            AllocatedBy(() => JsonSerializer.Deserialize<List<Dog>>(stored.Span, JsonSerializerOptions.Web)) * 1.1);
+
+        static double AllocatedBy(Action read)
+        {
+            read();
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            read();
+            return GC.GetAllocatedBytesForCurrentThread() - before;
+        }
+    }
+
+    [Fact]
+    public void Text_is_escaped_as_in_ordinary_JSON()
+    {
+        var text = string.Concat(Enumerable.Range(0, 0x800).Select(char.ConvertFromUtf32)) + "\U0001F600";
+        var value = text.ToDictionary(static letter => $"{(int)letter}{(char.IsSurrogate(letter) ? 'x' : letter)}", static _ => "");
+        value["all"] = text;
+        var relaxed = new JsonSerializerOptions { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+        Assert.Equal(JsonSerializer.SerializeToUtf8Bytes(value), Json.Serialize(value).ToArray());
+        Assert.Equal(JsonSerializer.SerializeToUtf8Bytes(value, relaxed), new JsonValueSerializer(relaxed).Serialize(value).ToArray());
+    }
+
+    [Theory]
+    [InlineData("""{"items":[{"firstName":"Ada"}]}""")]
+    [InlineData("""{"items":[{"first_name":"Ada"}]}""")]
+    [InlineData("""{ "items" : [ { "_first_name" : "Ada" } ] }""")]
+    public void A_name_matches_whichever_side_has_the_underscores(string stored)
+    {
+        var bytes = Encoding.UTF8.GetBytes(stored);
+        Assert.Equal("Ada", Json.Deserialize<Dictionary<string, Snake?[]>>(bytes)!["items"][0]?.FirstName);
+        Assert.Equal("Ada", Json.Deserialize<Dictionary<string, Camel[]>>(bytes)!["items"][0].FirstName);
     }
 
     [Fact]
@@ -120,6 +182,8 @@ public sealed partial class WholeValueTests
         }
 
         AssertCheapRefusal(() => json.Serialize(new Box<string>(text)));
+        AssertCheapRefusal(() => json.Serialize(JsonValue.Create(text)));
+        AssertCheapRefusal(() => MultiDcClientValueExtensions.Write(text, json, JsonSerializerOptions.Default.GetTypeInfo<string>()));
         AssertCheapRefusal(() => json.Serialize(new Box<byte[]>(bytes)));
         AssertCheapRefusal(() => json.Serialize(Enumerable.Range(0, 20_000_000)));
         AssertCheapRefusal(() => json.Serialize(doubled));
@@ -181,6 +245,60 @@ public sealed partial class WholeValueTests
 
         public int ShowTax() => tax;
     }
+
+    private sealed class Branch
+    {
+        private Branch? parent;
+        private int tax = 19;
+
+        public Branch? Child
+        {
+            get;
+            set
+            {
+                field = value;
+                value?.parent = this;
+            }
+        }
+
+        public int Raise() => parent is null ? 0 : ++tax;
+    }
+
+    private sealed class WithPet
+    {
+        private readonly ITrained helper = new Dog("Rex", 1);
+        private bool used;
+
+        public WithPet Use()
+        {
+            used = helper.Tricks > 0;
+            return this;
+        }
+
+        public bool IsUsed() => used;
+    }
+
+    private sealed class WithRates
+    {
+        private readonly Rates helper = Rates.Usual;
+        private bool used;
+
+        public bool TryUse() => !used && (used = helper.Rate > 0);
+    }
+
+    private sealed class Rates
+    {
+        private Rates() => Rate = 2;
+
+        public static Rates Usual { get; } = new();
+
+        public int Rate { get; }
+    }
+
+    [JsonNamingPolicy(JsonKnownNamingPolicy.SnakeCaseLower)]
+    private record struct Snake(string FirstName);
+
+    private sealed record Camel(string FirstName);
 
     private sealed record Renamed(string FirstName)
     {

@@ -84,7 +84,7 @@ internal static class ComparerCases
         corpus.Root(
             "comparer/assigned/HashSet",
             () => new HashSet<string>(IgnoreCase) { "Ada" },
-            v => Print(v.Contains("ADA")), refusable: true).MayDifferAsValue = true;
+            v => Print(v.Contains("ADA")), refusable: true);
     }
 
     // An application that only lists the items worked in earlier releases. One that looks them up needs the comparer.

@@ -130,16 +130,14 @@ internal static class GeneratedClassCases
         corpus.Add(
             "generated/shared/object",
             () => new Node { Next = new() }.After(v => v.Children.Add(v.Next!)),
-            v => Print(v.Children[0] == v.Next))
-            .MayDifferAsValue = true;
+            v => Print(v.Children[0] == v.Next));
         corpus.Add("generated/shared/record", () => Enumerable.Repeat(new Person("Ada", 1), 2).ToList(), InOrder).IsRequiredInBinary = true;
         corpus.Add(
             "generated/shared/list-content",
             () => Enumerable.Repeat(new List<int> { 1 }, 2).ToList(),
             v => InOrder(v.Select(InOrder))).IsRequiredInBinary = true;
         corpus.Add(
-            "generated/shared/dictionary", () => Enumerable.Repeat(new Dictionary<string, int>(), 2).ToList(), v => Print(v[0] == v[1]))
-            .MayDifferAsValue = true;
+            "generated/shared/dictionary", () => Enumerable.Repeat(new Dictionary<string, int>(), 2).ToList(), v => Print(v[0] == v[1]));
         corpus.Add("generated/shared/equal-but-separate", () => new List<Animal> { new(), new() }, v => Print(ReferenceEquals(v[0], v[1])));
         corpus.Add("generated/depth/30", () => Node.Chain(30), v => Print(v.Length()));
         corpus.Add("generated/depth/200", () => Node.Chain(200), v => Print(v.Length()), refusable: "Next");

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Grains;
 using MultiDc.Routing;
@@ -20,6 +21,7 @@ internal static class MultiDcCases
     {
         Serializable(corpus, "multidc/Revision", () => new Revision(7), Print);
         Serializable(corpus, "multidc/Guard", () => new Guard("jobs", 9), Print);
+        Serializable(corpus, "multidc/Guard-of-lock", GuardOfLock, v => JsonSerializer.Serialize(v));
         Serializable(corpus, "multidc/Rejected", () => (WriteResult)new Rejected(RejectionReason.InvalidArgument, "why"), Print);
         Declared(corpus, "multidc/WatchToken", () => WatchToken.Parse("w1:default:8:3=120:e03e2bc7"), Print, refusable: true);
         Declared(corpus, "multidc/RejectionReason", () => RejectionReason.InvalidArgument, Print);
@@ -29,6 +31,10 @@ internal static class MultiDcCases
             .CannotDowngradeIn = Enum.GetValues<StoredAs>();
         corpus.Key("multidc/Revision", new Revision(7), Print, refusable: true);
     }
+
+    // This program is also built against the previous release, whose guard may lack the property.
+    private static Guard GuardOfLock() =>
+        JsonSerializer.Deserialize<Guard>("""{"Name":"job","Token":9,"Lock":"1:0:default:18:multidc.lock/{job}0123 host:1"}""")!;
 
     // The places for a type with [GenerateSerializer], which Orleans permits everywhere.
     private static void Serializable<T>(Corpus corpus, string name, Func<T> create, Func<T, string> observe)
