@@ -50,8 +50,6 @@ internal sealed class CollectionReaders : JsonConverterFactory
 
         public static ConcurrentBag<T> Bag<T>(List<T> items) => [.. items];
 
-        public static IReadOnlySet<T> Set<T>(HashSet<T> items) => items;
-
         public static IOrderedEnumerable<T> Ordered<T>(List<T> items) => new OrderedList<T>(items);
 
         public static IQueryable<T> Query<T>(List<T> items) => items.AsQueryable();

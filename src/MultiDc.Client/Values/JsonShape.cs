@@ -26,7 +26,7 @@ internal static class JsonShape
     /// <summary>The position of an object's closing brace.</summary>
     public static int EndOf(JsonElement json, ReadOnlyMemory<byte> bytes) => OffsetOf(JsonMarshal.GetRawUtf8Value(json)[^1..], bytes);
 
-    /// <summary>The metadata that reads the JSON, which may be that of a derived type. Null if a converter reads it as a whole.</summary>
+    /// <summary>The metadata that reads the JSON, which may be that of a subtype or a union's case. Null if a converter reads it.</summary>
     public static JsonTypeInfo? Resolve(JsonElement json, Type declared, JsonSerializerOptions options)
     {
         if (json.ValueKind is not (JsonValueKind.Object or JsonValueKind.Array)
@@ -38,6 +38,16 @@ internal static class JsonShape
         if (Nullable.GetUnderlyingType(declared) is { } underlying)
         {
             return Resolve(json, underlying, options);
+        }
+
+        if (info.Kind == JsonTypeInfoKind.Union)
+        {
+            return FindCase(json, info) is { } type ? Resolve(json, type, options) : null;
+        }
+
+        if (Classify(json, info) is { } classified)
+        {
+            return options.GetTypeInfo(classified);
         }
 
         if (info.PolymorphismOptions is { } subtypes && json.ValueKind == JsonValueKind.Object
@@ -87,6 +97,30 @@ internal static class JsonShape
 
         result.Write(bytes.Span[copied..]);
         return result.ToArray();
+    }
+
+    // Without a classifier, a union can be read only if a single case is written as an object, and a single one as an array.
+    private static Type? FindCase(JsonElement json, JsonTypeInfo union) =>
+        Classify(json, union) ?? union.UnionCases.Select(static one => one.CaseType).FirstOrDefault(type =>
+            (json.ValueKind, union.Options.GetTypeInfo(type).Kind) is (JsonValueKind.Array, JsonTypeInfoKind.Enumerable)
+                or (JsonValueKind.Object, JsonTypeInfoKind.Object or JsonTypeInfoKind.Dictionary));
+
+    private static Type? Classify(JsonElement json, JsonTypeInfo info)
+    {
+        if (info.TypeClassifier is not { } classify)
+        {
+            return null;
+        }
+
+        var settings = new JsonReaderOptions
+        {
+            AllowTrailingCommas = true,
+            CommentHandling = JsonCommentHandling.Skip,
+            MaxDepth = info.Options.MaxDepth,
+        };
+        var reader = new Utf8JsonReader(JsonMarshal.GetRawUtf8Value(json), settings);
+        reader.Read();
+        return classify(ref reader);
     }
 
     private static Dictionary<string, JsonPropertyInfo> IndexMembers(JsonTypeInfo info)

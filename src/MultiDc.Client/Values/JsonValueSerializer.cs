@@ -8,8 +8,6 @@ namespace MultiDc.Client;
 /// <param name="options">The options, which can be those of a source-generated <c>JsonSerializerContext</c>.</param>
 public sealed class JsonValueSerializer(JsonSerializerOptions options) : IValueSerializer
 {
-    private JsonSerializerOptions? writing;
-
     /// <summary>
     /// JSON as ASP.NET Core writes and reads it (<see cref="JsonSerializerDefaults.Web"/>): names are written in camelCase, and read in any
     /// case. In addition, it stores fields and comparers, and restores properties that have no public setter.
@@ -36,7 +34,9 @@ public sealed class JsonValueSerializer(JsonSerializerOptions options) : IValueS
     {
         try
         {
-            return this == Web ? WholeValues.Read<T>(bytes) : JsonSerializer.Deserialize<T>(bytes.Span, options);
+            return this == Web
+                ? WholeValues.Read<T>(StoredNames.Match(bytes, WholeValues.ShapeOf<T>()))
+                : JsonSerializer.Deserialize<T>(bytes.Span, options);
         }
         catch (NotSupportedException) when (this != Web)
         {
@@ -46,8 +46,14 @@ public sealed class JsonValueSerializer(JsonSerializerOptions options) : IValueS
     }
 
     /// <summary>The metadata that names the members which a read restores.</summary>
-    internal JsonTypeInfo ShapeOf<T>() =>
-        this == Web ? WholeValues.ShapeOf<T>() : LazyInitializer.EnsureInitialized(ref writing, LimitText).GetTypeInfo<T>();
+    internal JsonTypeInfo ShapeOf<T>()
+    {
+        if (this == Web)
+        {
+            return WholeValues.ShapeOf<T>();
+        }
 
-    private JsonSerializerOptions LimitText() => LimitedJson.WithLimitedText(options);
+        options.MakeReadOnly(populateMissingResolver: true);
+        return options.GetTypeInfo<T>();
+    }
 }

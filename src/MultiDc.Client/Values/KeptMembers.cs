@@ -8,7 +8,8 @@ namespace MultiDc.Client.Values;
 /// The unknown members of a value that was read, which its update writes back. Each goes to the successor of the object that it was stored
 /// with: the same instance, else the object in the same member or dictionary entry, else an equal one.
 /// </summary>
-internal sealed class KeptMembers
+/// <param name="declared">The type that the value was read as.</param>
+internal sealed class KeptMembers(Type declared)
 {
     private readonly Dictionary<ValueTree, JsonProperty[]> unknown = [];
     private ValueTree? read;
@@ -27,7 +28,7 @@ internal sealed class KeptMembers
             return null;
         }
 
-        var kept = new KeptMembers();
+        var kept = new KeptMembers(json.Type);
         try
         {
             using var written = JsonShape.Parse(write(), json.Options);
@@ -51,14 +52,20 @@ internal sealed class KeptMembers
     public ReadOnlyMemory<byte> AddTo(ReadOnlyMemory<byte> bytes, object value, JsonTypeInfo json)
     {
         using var document = JsonShape.Parse(bytes, json.Options);
-        if (problem is not null || ValueTree.Of(document.RootElement, json, value) is not { } written)
+        if (problem is not null)
         {
-            throw Refusal(problem ?? "a converter writes the new value");
+            throw Refusal(problem);
+        }
+
+        if (ValueTree.Of(document.RootElement, json, value) is not { } written)
+        {
+            // A union may now have a case without members.
+            return json.Kind == JsonTypeInfoKind.Union ? bytes : throw Refusal("a converter writes the new value");
         }
 
         var edits = new List<JsonEdit>();
         var length = (long)bytes.Length;
-        foreach (var (node, origin) in FindOrigins(written))
+        foreach (var (node, origin) in FindOrigins(written, json.Type))
         {
             if (unknown.TryGetValue(origin, out var members) && InsertionOf(members, node) is [_, ..] insertion)
             {
@@ -87,7 +94,7 @@ internal sealed class KeptMembers
         return Encoding.UTF8.GetBytes(text.Length > 0 && names.Count > 0 ? $",{text}" : text);
     }
 
-    private Dictionary<ValueTree, ValueTree> FindOrigins(ValueTree written)
+    private Dictionary<ValueTree, ValueTree> FindOrigins(ValueTree written, Type writtenAs)
     {
         var (before, after) = (read!.Flatten(), written.Flatten());
         var instances = new Dictionary<object, ValueTree>(ReferenceEqualityComparer.Instance);
@@ -99,7 +106,9 @@ internal sealed class KeptMembers
         var origins = after.Where(node => node.Instance is not null && instances.ContainsKey(node.Instance))
             .ToDictionary(static node => node, node => instances[node.Instance!]);
         var continued = origins.Values.ToHashSet();
-        if (!origins.ContainsKey(written))
+
+        // If the declared types are the same, another type is another subtype or case.
+        if (!origins.ContainsKey(written) && (written.Info.Type == read.Info.Type || writtenAs != declared))
         {
             Continue(written, read);
         }

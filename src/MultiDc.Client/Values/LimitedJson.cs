@@ -1,6 +1,6 @@
 using System.Buffers;
+using System.Text.Encodings.Web;
 using System.Text.Json;
-using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
 namespace MultiDc.Client.Values;
@@ -8,16 +8,7 @@ namespace MultiDc.Client.Values;
 /// <summary>Writes JSON, and stops as soon as it exceeds the size of a value. So the cost does not grow with the object.</summary>
 internal static class LimitedJson
 {
-    /// <summary>Refuses long text before System.Text.Json escapes it, which needs a buffer of up to six times its length.</summary>
-    public static JsonConverter<string> Text { get; } = new TextConverter();
-
-    /// <summary>Copies the application's options with such a converter, unless that would change the keys of dictionaries.</summary>
-    public static JsonSerializerOptions WithLimitedText(JsonSerializerOptions options)
-    {
-        var limited = options.DictionaryKeyPolicy is null ? new(options) { Converters = { new TextConverter() } } : options;
-        limited.MakeReadOnly(populateMissingResolver: true);
-        return limited;
-    }
+    private static readonly LimitingEncoder DefaultEncoder = new(JavaScriptEncoder.Default);
 
     /// <exception cref="ValueTooLargeException">The JSON exceeds <see cref="KeyLimits.MaxValueBytes"/>.</exception>
     public static byte[] Write(object? value, JsonTypeInfo json)
@@ -25,7 +16,7 @@ internal static class LimitedJson
         var options = json.Options;
         var settings = new JsonWriterOptions
         {
-            Encoder = options.Encoder,
+            Encoder = options.Encoder is { } own ? new LimitingEncoder(own) : DefaultEncoder,
             Indented = options.WriteIndented,
             IndentCharacter = options.IndentCharacter,
             IndentSize = options.IndentSize,
@@ -35,7 +26,7 @@ internal static class LimitedJson
         };
 
         // The writer has nothing to free, and its disposal would flush again after a failure.
-        var buffer = new Buffer();
+        using var buffer = new Buffer();
         var writer = new Utf8JsonWriter(buffer, settings);
         using (PrivateFields.BeginValue())
         {
@@ -54,47 +45,76 @@ internal static class LimitedJson
         }
     }
 
-    private sealed class Buffer : IBufferWriter<byte>
+    private sealed class Buffer : IBufferWriter<byte>, IDisposable
     {
         // The writer asks for three bytes per character, and a few more.
         private const int MaxOverestimate = 4;
 
-        private readonly ArrayBufferWriter<byte> written = new();
+        private byte[] rented = ArrayPool<byte>.Shared.Rent(16 * 1024);
+        private int length;
 
-        public byte[] ToArray() => written.WrittenSpan.ToArray();
+        public byte[] ToArray() => rented[..length];
 
         public void Advance(int count)
         {
-            RequireFitting((long)written.WrittenCount + count);
-            written.Advance(count);
+            RequireFitting((long)length + count);
+            length += count;
         }
 
         public Memory<byte> GetMemory(int sizeHint = 0)
         {
             RequireFitting(sizeHint / MaxOverestimate);
-            return written.GetMemory(sizeHint);
+            if (sizeHint >= rented.Length - length)
+            {
+                var larger = ArrayPool<byte>.Shared.Rent(length + Math.Max(sizeHint, rented.Length));
+                rented.AsSpan(0, length).CopyTo(larger);
+                Dispose();
+                rented = larger;
+            }
+
+            return rented.AsMemory(length);
         }
 
         public Span<byte> GetSpan(int sizeHint = 0) => GetMemory(sizeHint).Span;
+
+        public void Dispose()
+        {
+            rented.AsSpan(0, length).Clear();
+            ArrayPool<byte>.Shared.Return(rented);
+        }
     }
 
-    private sealed class TextConverter : JsonConverter<string>
+    // Refuses long text before the writer escapes it, which needs a buffer of six times its length. A converter for strings would do
+    // that too, but it would make every union with a string ambiguous.
+    private sealed class LimitingEncoder(JavaScriptEncoder inner) : JavaScriptEncoder
     {
-        public override string? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => reader.GetString();
+        public override int MaxOutputCharactersPerInputCharacter => inner.MaxOutputCharactersPerInputCharacter;
 
-        public override string ReadAsPropertyName(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-            reader.GetString()!;
-
-        public override void Write(Utf8JsonWriter writer, string value, JsonSerializerOptions options)
+        public override unsafe int FindFirstCharacterToEncode(char* text, int textLength)
         {
-            RequireFitting(value.Length);
-            writer.WriteStringValue(value);
+            RequireFitting(textLength);
+            return inner.FindFirstCharacterToEncode(text, textLength);
         }
 
-        public override void WriteAsPropertyName(Utf8JsonWriter writer, string value, JsonSerializerOptions options)
+        public override int FindFirstCharacterToEncodeUtf8(ReadOnlySpan<byte> utf8Text)
         {
-            RequireFitting(value.Length);
-            writer.WritePropertyName(value);
+            RequireFitting(utf8Text.Length);
+            return inner.FindFirstCharacterToEncodeUtf8(utf8Text);
         }
+
+        public override bool WillEncode(int unicodeScalar) => inner.WillEncode(unicodeScalar);
+
+        public override unsafe bool TryEncodeUnicodeScalar(
+            int unicodeScalar, char* buffer, int bufferLength, out int numberOfCharactersWritten) =>
+            inner.TryEncodeUnicodeScalar(unicodeScalar, buffer, bufferLength, out numberOfCharactersWritten);
+
+        public override OperationStatus Encode(
+            ReadOnlySpan<char> source, Span<char> destination, out int charsConsumed, out int charsWritten, bool isFinalBlock = true) =>
+            inner.Encode(source, destination, out charsConsumed, out charsWritten, isFinalBlock);
+
+        public override OperationStatus EncodeUtf8(
+            ReadOnlySpan<byte> utf8Source, Span<byte> utf8Destination, out int bytesConsumed, out int bytesWritten,
+            bool isFinalBlock = true) =>
+            inner.EncodeUtf8(utf8Source, utf8Destination, out bytesConsumed, out bytesWritten, isFinalBlock);
     }
 }

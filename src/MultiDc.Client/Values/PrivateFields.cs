@@ -3,6 +3,7 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
 namespace MultiDc.Client.Values;
@@ -48,6 +49,20 @@ internal static class PrivateFields
                 && !IsRepeated(value, initial) && !IsCachedHash(owner, field, value);
         }
     }
+
+    /// <summary>Like <see cref="AddUnlessShown"/>, without the fields that can refer to other objects.</summary>
+    public static void AddSimple(JsonTypeInfo type)
+    {
+        var ordinary = type.Properties.Count;
+        AddUnlessShown(type);
+        foreach (var property in type.Properties.Skip(ordinary).Where(static one => !IsSimple(one.PropertyType)).ToList())
+        {
+            type.Properties.Remove(property);
+        }
+    }
+
+    /// <summary>True if the JSON has a stored field.</summary>
+    public static bool AreIn(ReadOnlySpan<byte> json) => json.IndexOf("@field\":"u8) >= 0;
 
     public static void AddAll(JsonTypeInfo type)
     {
@@ -126,7 +141,17 @@ internal static class PrivateFields
 
         return Members.IsOfFramework(type)
             ? type == typeof(Uri) || type == typeof(Version) || type == typeof(BinaryData) || type.IsAssignableTo(typeof(ITuple))
-            : !type.IsAssignableTo(typeof(Delegate));
+            : !type.IsAssignableTo(typeof(Delegate)) && (!type.IsAbstract || NamesItsSubtypes(type));
+    }
+
+    private static bool NamesItsSubtypes(Type type) => type.IsDefined(typeof(JsonDerivedTypeAttribute), false)
+        || type.IsDefined(typeof(IsClosedTypeAttribute), false) || type.IsDefined(typeof(JsonConverterAttribute), false);
+
+    private static bool IsSimple(Type declared)
+    {
+        var type = Nullable.GetUnderlyingType(declared) ?? declared;
+        return Type.GetTypeCode(type) != TypeCode.Object || type == typeof(Guid) || type == typeof(DateTimeOffset)
+            || type == typeof(TimeSpan) || type == typeof(DateOnly) || type == typeof(TimeOnly);
     }
 
     // True if the property is the field itself, or an automatic property for it.

@@ -167,7 +167,7 @@ internal sealed class RoundTrip(JsonSerializerOptions options)
         if (type.IsPrimitive || type.IsEnum || (put is not Delegate && IsConverted(type)))
         {
             // The application's Equals may recurse without a limit, as that of a record does.
-            var isEqual = (type.IsEnum || Members.IsOfFramework(type)) && put.Equals(back);
+            var isEqual = (type.IsPrimitive || type.IsEnum || Members.IsOfFramework(type)) && put.Equals(back);
             return isEqual || (type.IsInstanceOfType(back) && JsonOf(put, type) is { } json && json == JsonOf(back, type)) ? null : Changed;
         }
 

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
@@ -7,10 +8,14 @@ namespace MultiDc.Client.Values;
 /// <summary>Finds the member of a stored name that differs only in case or underscores, or whose field has become a property.</summary>
 internal static class StoredNames
 {
+    private static readonly ConditionalWeakTable<JsonTypeInfo, StrongBox<bool>> MarkedTypes = [];
+
     /// <summary>Returns the JSON with the names that the type has today.</summary>
     public static ReadOnlyMemory<byte> Match(ReadOnlyMemory<byte> bytes, JsonTypeInfo root)
     {
-        if (root.Kind == JsonTypeInfoKind.None)
+        // A read ignores case anyway. So unless a name has an underscore or a mark, an ordinary value need not be parsed twice.
+        if (root.Kind == JsonTypeInfoKind.None
+            || !(MarkedTypes.GetValue(root, static type => new(HasMarkedMember(type, []))).Value || HasMarkedName(bytes.Span)))
         {
             return bytes;
         }
@@ -26,6 +31,39 @@ internal static class StoredNames
 
     private static string KeyOf(string name) =>
         name.Replace(PrivateFields.Suffix, "", StringComparison.Ordinal).Replace("_", "", StringComparison.Ordinal);
+
+    private static bool IsRead(JsonPropertyInfo member) => member.Set is not null || member.AssociatedParameter is not null;
+
+    // True if a name without underscores and marks could belong to a member that has them, in this type or a part of it.
+    private static bool HasMarkedMember(JsonTypeInfo info, HashSet<Type> seen)
+    {
+        var members = info.Properties.Where(IsRead).ToList();
+        if (members.Exists(one => JsonShape.FindMember(info, KeyOf(one.Name)) is null))
+        {
+            return true;
+        }
+
+        var parts = members.Where(static one => one.CustomConverter is null).Select(static one => one.PropertyType)
+            .Concat(info.PolymorphismOptions?.DerivedTypes.Select(static one => one.DerivedType) ?? [])
+            .Concat(info.Kind == JsonTypeInfoKind.Union ? info.UnionCases.Select(static one => one.CaseType) : [])
+            .Append(info.ElementType).Append(Nullable.GetUnderlyingType(info.Type));
+        return parts.OfType<Type>().Where(seen.Add).Any(part => HasMarkedMember(info.Options.GetTypeInfo(part), seen));
+    }
+
+    // Text is a name if a colon follows its closing quote.
+    private static bool HasMarkedName(ReadOnlySpan<byte> json)
+    {
+        while (json.IndexOfAny("_@"u8) is >= 0 and var mark && json[mark..].IndexOf((byte)'"') is >= 0 and var quote)
+        {
+            json = json[(mark + quote + 1)..];
+            if (json.TrimStart(" \t\r\n"u8) is [(byte)':', ..])
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
 
     private static void Visit(JsonElement json, JsonTypeInfo? info, ReadOnlyMemory<byte> bytes, List<JsonEdit> edits)
     {
@@ -66,8 +104,7 @@ internal static class StoredNames
     private static JsonPropertyInfo? FindRenamed(JsonElement json, JsonTypeInfo info, JsonProperty stored)
     {
         var name = stored.Name;
-        var member = info.Properties.FirstOrDefault(one =>
-            (one.Set is not null || one.AssociatedParameter is not null) && AreAlike(one.Name, name));
+        var member = info.Properties.FirstOrDefault(one => IsRead(one) && AreAlike(one.Name, name));
         if (member is null || KeyOf(name).Length == 0 || info.Properties.Any(static one => one.IsExtensionData))
         {
             return null;

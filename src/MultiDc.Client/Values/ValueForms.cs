@@ -16,8 +16,8 @@ internal static class ValueForms
         WithoutUnsetMembers(WholeValues.WithAllFields),
 
         // Fields that JSON cannot write, such as references to a parent, may be restored by constructors and setters.
-        WholeValues.Options,
-        WithoutUnsetMembers(WholeValues.WithAnnotations),
+        WholeValues.WithSimpleFields,
+        WithoutUnsetMembers(WholeValues.WithSimpleFields),
         WholeValues.Plain,
     ];
 
@@ -37,12 +37,6 @@ internal static class ValueForms
                 if (first is null || (WholeValues.IsOfType(first.SourceException) && exception is ArgumentException))
                 {
                     first = ExceptionDispatchInfo.Capture(exception);
-                }
-
-                // The remaining forms are hardly smaller, and the plain one would escape a text of any length.
-                if (exception is ValueTooLargeException && form == WholeValues.Options)
-                {
-                    break;
                 }
             }
         }

@@ -7,13 +7,16 @@ namespace MultiDc.Client.Values;
 /// <summary>An object or collection of a value, together with the JSON that was written for it.</summary>
 internal sealed class ValueTree
 {
+    private readonly bool isInUnion;
+
     private ValueTree(JsonElement json, JsonTypeInfo info, object? instance, ValueTree? parent, string step)
     {
         Json = json;
         Info = info;
         Parent = parent;
         Step = step;
-        Instance = info.Type.IsInstanceOfType(instance) ? instance : null;
+        Instance = Unwrap(instance, info);
+        isInUnion = Instance != instance;
         if (info.Kind == JsonTypeInfoKind.Object)
         {
             AddMembers();
@@ -43,7 +46,11 @@ internal sealed class ValueTree
     };
 
     /// <summary>Puts another instance in this one's place. Null if the parent does not allow that.</summary>
-    public Action<object>? Replace { get; private set; }
+    public Action<object>? Replace
+    {
+        get => isInUnion ? null : field;
+        private set;
+    }
 
     /// <summary>False if a collection above this node may enumerate its items in another order than they were read in.</summary>
     public bool IsInStoredOrder => Parent is null
@@ -70,6 +77,19 @@ internal sealed class ValueTree
         }
 
         return all;
+    }
+
+    // The JSON of a union is that of its case.
+    private static object? Unwrap(object? instance, JsonTypeInfo info)
+    {
+        if (instance is null || info.Type.IsInstanceOfType(instance))
+        {
+            return instance;
+        }
+
+        return info.Options.TryGetTypeInfo(instance.GetType(), out var outer) && outer.UnionDeconstructor is { } deconstruct
+            ? Unwrap(deconstruct(instance).CaseValue, info)
+            : null;
     }
 
     private static object? PartOf(object? entry, string name) => entry?.GetType().GetProperty(name)?.GetValue(entry);

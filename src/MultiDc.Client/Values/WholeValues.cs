@@ -22,8 +22,8 @@ internal static class WholeValues
     {
         IncludeFields = true,
         NumberHandling = JsonNumberHandling.AllowReadingFromString | JsonNumberHandling.AllowNamedFloatingPointLiterals,
-        TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { Complete } },
-        Converters = { LimitedJson.Text },
+        InferClosedTypePolymorphism = true,
+        TypeInfoResolver = new Resolver([Complete]),
     };
 
     /// <summary>The options that also write the comparers of collections.</summary>
@@ -33,6 +33,10 @@ internal static class WholeValues
     public static JsonSerializerOptions WithFields { get; } =
         Extend(Extend(Options, WhereTolerated(PrivateFields.AddUnlessShown)), WhereTolerated(MemberAnnotations.AddTo));
 
+    /// <summary>The same with only those private fields that cannot refer to other objects, such as numbers and text.</summary>
+    public static JsonSerializerOptions WithSimpleFields { get; } =
+        Extend(Extend(Options, WhereTolerated(PrivateFields.AddSimple)), WhereTolerated(MemberAnnotations.AddTo));
+
     /// <summary>The options that write everything that <see cref="Read"/> understands.</summary>
     public static JsonSerializerOptions WithAllFields { get; } = Extend(Extend(Options, PrivateFields.AddAll), MemberAnnotations.AddTo);
 
@@ -40,22 +44,23 @@ internal static class WholeValues
 
     public static JsonSerializerOptions Extend(JsonSerializerOptions options, Action<JsonTypeInfo> modifier)
     {
-        var extended = new JsonSerializerOptions(options) { TypeInfoResolver = options.TypeInfoResolver!.WithAddedModifier(modifier) };
+        var resolver = new Resolver([.. ((Resolver)options.TypeInfoResolver!).Modifiers, modifier]);
+        var extended = new JsonSerializerOptions(options) { TypeInfoResolver = resolver };
         extended.MakeReadOnly();
         return extended;
     }
 
     /// <summary>The options that read what the given ones write.</summary>
     public static JsonSerializerOptions ReadingWith(JsonSerializerOptions writing) =>
-        writing.Converters.Contains(LimitedJson.Text) ? Reader : Reading.GetValue(writing, WithCollectionReaders);
+        writing.TypeInfoResolver is Resolver ? Reader : Reading.GetValue(writing, WithCollectionReaders);
 
     /// <summary>The metadata that names all members which a read of the type restores.</summary>
     public static JsonTypeInfo ShapeOf<T>() => Shapes<T>.Json ??= TryGetShape<T>(WithAllFields) ?? TryGetShape<T>(WithAnnotations)
         ?? Plain.GetTypeInfo<T>();
 
-    public static T? Read<T>(ReadOnlyMemory<byte> stored)
+    /// <summary>Reads JSON that has the names which the type has today.</summary>
+    public static T? Read<T>(ReadOnlyMemory<byte> bytes)
     {
-        var bytes = StoredNames.Match(stored, ShapeOf<T>());
         var value = Create<T>(bytes);
         SharedObjects.Restore(bytes, value, ShapeOf<T>());
         return value;
@@ -72,8 +77,9 @@ internal static class WholeValues
             var writtenWith = MemberAnnotations.Restored == annotationsBefore ? Options : WithAnnotations;
             return restored == before || PrivateFields.Restored != fieldsBefore ? whole : Better(whole, bytes, writtenWith);
         }
-        catch (Exception exception) when (IsOfType(exception))
+        catch (Exception exception) when (IsOfType(exception) && !PrivateFields.AreIn(bytes.Span))
         {
+            // The plain options would silently skip stored fields.
             return JsonSerializer.Deserialize<T>(bytes.Span, Plain);
         }
     }
@@ -143,6 +149,12 @@ internal static class WholeValues
 
     private static void Complete(JsonTypeInfo type)
     {
+        // If text could be read as a number, a union of both would be ambiguous.
+        if (type.Kind == JsonTypeInfoKind.Union)
+        {
+            type.NumberHandling ??= JsonNumberHandling.Strict;
+        }
+
         foreach (var property in type.Properties)
         {
             if (property is not { Get: not null, IsExtensionData: false, AttributeProvider: MemberInfo member }
@@ -175,6 +187,12 @@ internal static class WholeValues
         PropertyInfo { SetMethod: not null } property => property.SetValue,
         _ => member.DeclaringType!.GetField($"<{member.Name}>k__BackingField", Members.Declared) is { } field ? field.SetValue : null,
     };
+
+    // Its type tells these options from those of an application.
+    private sealed class Resolver : DefaultJsonTypeInfoResolver
+    {
+        public Resolver(List<Action<JsonTypeInfo>> modifiers) => modifiers.ForEach(Modifiers.Add);
+    }
 
     private static class Shapes<T>
     {
