@@ -11,6 +11,7 @@ internal static class UnstorableValues
 
         // UTF-8 cannot hold half of a surrogate pair.
         "text/all-in-memory/",
+        "text/surrogate-char/",
 
         // An array of arrays has no place to say that they are one object.
         "generated/shared/list-content",
