@@ -11,6 +11,8 @@ namespace MultiDc.Client.Tests;
 
 public sealed partial class WholeValueTests
 {
+    private static readonly JsonSerializerOptions Relaxed = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
     [Fact]
     [Trait("Check", "true")]
     public void A_private_field_is_stored()
@@ -71,9 +73,8 @@ public sealed partial class WholeValueTests
         var text = string.Concat(Enumerable.Range(0, 0x800).Select(char.ConvertFromUtf32)) + "\U0001F600";
         var value = text.ToDictionary(static letter => $"{(int)letter}{(char.IsSurrogate(letter) ? 'x' : letter)}", static _ => "");
         value["all"] = text;
-        var relaxed = new JsonSerializerOptions { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
         Assert.Equal(JsonSerializer.SerializeToUtf8Bytes(value), Json.Serialize(value).ToArray());
-        Assert.Equal(JsonSerializer.SerializeToUtf8Bytes(value, relaxed), new JsonValueSerializer(relaxed).Serialize(value).ToArray());
+        Assert.Equal(JsonSerializer.SerializeToUtf8Bytes(value, Relaxed), new JsonValueSerializer(Relaxed).Serialize(value).ToArray());
     }
 
     [Theory]

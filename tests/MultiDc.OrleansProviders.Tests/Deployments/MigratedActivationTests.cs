@@ -42,7 +42,9 @@ public sealed class MigratedActivationTests : TwoVersionTests, IGrainContextAcce
         await ChangeAsync<Coupon>(Old, static coupon => Assert.False(coupon.TryUse()));
     }
 
+#pragma warning disable ORLEANS0004 // The flag has no [Id] on purpose.
     [GenerateSerializer]
+#pragma warning restore ORLEANS0004
     internal sealed class Coupon
     {
         private bool used;
