@@ -25,9 +25,15 @@ internal static class FollowRules
             return false;
         }
 
+        // A silo that can call, but cannot be called, may be about to withdraw.
+        var targets = ClusterPlacement.FindSilos(state.View, cluster, grain, need: null).ToArray();
+        if (targets.Any(silo => state.Links?.Silent.Contains(silo.Id) == true))
+        {
+            return false;
+        }
+
         // A single caller with a newer version would fetch the grain back.
-        return state.View.ClassesOf(self) is { } own
-            && ClusterPlacement.FindSilos(state.View, cluster, grain, need: null).All(silo => IsAsNew(state.View.ClassesOf(silo), own));
+        return state.View.ClassesOf(self) is { } own && targets.All(silo => IsAsNew(state.View.ClassesOf(silo), own));
     }
 
     private static bool IsAsNew(SiloClasses? other, SiloClasses own) =>
