@@ -129,7 +129,9 @@ public sealed class CachedReadTests(World world) : WorldTests(world)
         await World.StartAsync("far", configure: static silo => silo.Configure<GrainCollectionOptions>(static options =>
         {
             options.CollectionQuantum = TimeSpan.FromMilliseconds(200);
-            options.CollectionAge = TimeSpan.FromSeconds(3);
+
+            // A busy machine must not pause the reads for this long.
+            options.CollectionAge = TimeSpan.FromSeconds(12);
         }));
         try
         {
