@@ -38,14 +38,15 @@ public sealed class AspireTests
         using var folder = new TemporaryFolder();
         folder.File("Program.cs", Program);
         folder.File("host.csproj", $"""
-            <Project Sdk="Aspire.AppHost.Sdk/17.0.0">
+            <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup>
                 <OutputType>Exe</OutputType>
                 <TargetFramework>net11.0</TargetFramework>
                 <ImplicitUsings>enable</ImplicitUsings>
+                <Path>$(Path):$(NetCoreRoot)</Path>
               </PropertyGroup>
               <ItemGroup>
-                <PackageReference Include="Aspire.Hosting.Orleans" Version="17.0.0" />
+                <PackageReference Include="Aspire.Hosting.AppHost;Aspire.Hosting.Orleans" Version="17.0.0" />
                 <ProjectReference Include="{ProjectOf("Aspire.Hosting")};{ProjectOf("Client")}" IsAspireProjectResource="false" />
               </ItemGroup>
             </Project>
