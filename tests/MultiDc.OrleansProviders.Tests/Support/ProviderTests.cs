@@ -30,6 +30,8 @@ public abstract class ProviderTests : IDisposable
     protected IServiceProvider Silo(Action<ISiloBuilder> configure, params string[] settings) => Build(
         builder => builder.UseOrleans(silo =>
         {
+            // The default cache takes 9 MB, and its timer outlives a silo that was never started. These tests build hundreds.
+            silo.Configure<Orleans.Configuration.GrainDirectoryOptions>(static directory => directory.CacheSize = 100);
             configure(silo);
 
             // Orleans' JSON serializer needs a whole silo.
