@@ -11,7 +11,7 @@ internal static class ValueForms
 {
     private static readonly JsonSerializerOptions[] Forms =
     [
-        WholeValues.WithFields,
+        WholeValues.Extend(WholeValues.WithFields, PresenceFlags.OmitAbsentMembers),
         WithoutUnsetMembers(WholeValues.WithFields),
         WithoutUnsetMembers(WholeValues.WithAllFields),
 

@@ -22,6 +22,10 @@ internal sealed partial class ReleasedSources : IDisposable
         File.Copy(Repository.PathOf("Directory.Packages.props"), PathOf("Directory.Packages.props"));
         Write("Directory.Build.props", ReadProjectFile("Defaults.xml"));
 
+        // The changelog's upgrade step for .NET 11.
+        const string Defaults = "src/templates/multidc/Directory.Build.props";
+        Write(Defaults, File.ReadAllText(PathOf(Defaults)).Replace("net10.0", "net11.0", StringComparison.Ordinal));
+
         // This file has a placeholder for MultiDc's version, which only the template's package fills in.
         File.Delete(PathOf("src/templates/multidc/Directory.Packages.props"));
     }
