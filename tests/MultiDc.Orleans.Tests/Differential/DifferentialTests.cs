@@ -9,11 +9,14 @@ namespace MultiDc.OrleansApplications.Tests.Differential;
 /// the same, except for the cluster in which a grain runs.
 /// </summary>
 [Collection(nameof(SharedSystem))]
-[Trait("Tier", "cluster")]
+[Trait("Tier", "cluster"), Trait("Group", "scenarios")]
 public sealed class DifferentialTests(SharedSystem system, ITestOutputHelper output) : IAsyncLifetime
 {
     private const string Application = "differential";
     private const int Programs = 32;
+
+    // Plain Orleans can skip a tick, so its reminders repeat until their handler has removed them. With MultiDc, the first tick must fire.
+    private static readonly TimeSpan PlainReminderPeriod = TimeSpan.FromSeconds(10);
 
     // A lost lease is a fault, which a busy machine must not cause.
     private static readonly string[] Settings =
@@ -52,8 +55,8 @@ public sealed class DifferentialTests(SharedSystem system, ITestOutputHelper out
     private static async Task<Outcome> CompareAsync(int seed, IClusterClient[] plain, IClusterClient[] global)
     {
         var steps = GrainProgram.Generate(seed, global.Length);
-        var run = new ProgramRun($"{seed}", global);
-        var reference = new ProgramRun($"{seed}", plain);
+        var run = new ProgramRun($"{seed}", global, TimeSpan.FromHours(1));
+        var reference = new ProgramRun($"{seed}", plain, PlainReminderPeriod);
         var traces = await Task.WhenAll(reference.RunAsync(steps), run.RunAsync(steps));
         Assert.False(reference.HasTimedOut, $"program {seed} does not finish on plain Orleans:\n{string.Join('\n', traces[0])}");
         var difference = traces[0].Zip(traces[1]).Where(static pair => pair.First != pair.Second)
@@ -78,6 +81,8 @@ public sealed class DifferentialTests(SharedSystem system, ITestOutputHelper out
             Hosts.Begin(null).UseOrleans(silo => silo
                 .UseLocalhostClustering(TestPorts.Next(), gateway)
                 .AddMemoryGrainStorageAsDefault().AddMemoryGrainStorage("PubSubStore").UseInMemoryReminderService()
+                .Configure<ReminderOptions>(static options =>
+                    options.MinimumReminderPeriod = options.RefreshReminderListPeriod = PlainReminderPeriod)
                 .AddMemoryStreams(ProgramGrain.StreamProvider)),
             silos);
         var client = await StartAsync(

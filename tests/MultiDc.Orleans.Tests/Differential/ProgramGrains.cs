@@ -33,7 +33,7 @@ public interface IProgramGrain : ISumGrain
 
     Task StartTimerAsync(string mark, TimeSpan due);
 
-    Task RemindAsync(string mark, TimeSpan due);
+    Task RemindAsync(string mark, TimeSpan due, TimeSpan period);
 
     Task<string[]> ListRemindersAsync();
 
@@ -140,7 +140,7 @@ public abstract class ProgramGrain(ILocalSiloDetails silo) : SumGrain(silo), IPr
         return Task.CompletedTask;
     }
 
-    public Task RemindAsync(string mark, TimeSpan due) => this.RegisterOrUpdateReminder(mark, due, TimeSpan.FromHours(1));
+    public Task RemindAsync(string mark, TimeSpan due, TimeSpan period) => this.RegisterOrUpdateReminder(mark, due, period);
 
     public async Task<string[]> ListRemindersAsync() => [.. (await this.GetReminders()).Select(static one => one.ReminderName).Order()];
 

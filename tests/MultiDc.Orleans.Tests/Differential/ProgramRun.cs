@@ -5,7 +5,7 @@ using Orleans.Streams;
 namespace MultiDc.OrleansApplications.Tests.Differential;
 
 /// <summary>Runs one program, and records what the application observes. It knows only Orleans' API.</summary>
-internal sealed class ProgramRun(string key, IReadOnlyList<IClusterClient> callers)
+internal sealed class ProgramRun(string key, IReadOnlyList<IClusterClient> callers, TimeSpan reminderPeriod)
 {
     private const string EventMark = "event";
     private const int Listener = 1;
@@ -143,11 +143,10 @@ internal sealed class ProgramRun(string key, IReadOnlyList<IClusterClient> calle
                 await grain.StartTimerAsync(Expect(step.Grain, mark), 1.5 * BurstCalls * Pause);
                 break;
             case Operation.RemindSoon:
-                // Plain Orleans skips a tick that is due before its registration has finished.
-                await grain.RemindAsync(Expect(step.Grain, mark), TimeSpan.FromSeconds(5));
+                await grain.RemindAsync(Expect(step.Grain, mark), TimeSpan.FromSeconds(1), reminderPeriod);
                 break;
             case Operation.RemindTomorrow:
-                await grain.RemindAsync(mark, TimeSpan.FromDays(1));
+                await grain.RemindAsync(mark, TimeSpan.FromDays(1), reminderPeriod);
                 break;
             case Operation.Cancel:
                 var waiting = grain.WaitForCancellationAsync(Expect(step.Grain, mark), cancellation.Token);
