@@ -6,6 +6,9 @@ internal sealed class FollowRun(GrainWorld world)
     private static readonly TimeSpan MoveLimit = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Rest = TimeSpan.FromMinutes(5);
 
+    // A silo measures the rest with its own clock.
+    private static readonly TimeSpan Drift = Rest * ModelSilo.MaxDriftPpm / 1e6;
+
     private static readonly GrainId Busy = GrainWorld.Grains[0];
     private static readonly GrainId Shared = GrainWorld.Grains[1];
 
@@ -63,7 +66,7 @@ internal sealed class FollowRun(GrainWorld world)
 
         world.Note("Followed");
         var waitsForReturn = world.Random.OneIn(10);
-        await CallFromAsync(First, waitsForReturn ? Rest - MoveLimit : MoveLimit);
+        await CallFromAsync(First, waitsForReturn ? Rest - Drift - MoveLimit : MoveLimit);
         if (world.OwnerOf(Busy) != moved)
         {
             world.Report("GrainsRest", $"{Busy} has moved twice within five minutes");
@@ -71,7 +74,7 @@ internal sealed class FollowRun(GrainWorld world)
 
         if (waitsForReturn)
         {
-            await CallFromAsync(First, 2 * MoveLimit);
+            await CallFromAsync(First, Drift + (2 * MoveLimit));
             if (world.OwnerOf(Busy)?.Silo.Cluster != First)
             {
                 world.Report("GrainsFollowCallers", $"{Busy} has not followed its callers after its rest");

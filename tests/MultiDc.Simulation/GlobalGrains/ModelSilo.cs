@@ -13,7 +13,7 @@ namespace MultiDc.Simulation.GlobalGrains;
 internal sealed class ModelSilo
 {
     // A holder gives up its lease a tenth early, which covers this.
-    private const int MaxDriftPpm = 50_000;
+    public const int MaxDriftPpm = 50_000;
 
     private readonly GrainWorld world;
     private readonly IServiceProvider services;
