@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using MultiDc.OrleansProviders.OrleansInternals;
 using MultiDc.Routing.Links;
 using MultiDc.Server.Basics;
 using MultiDc.Server.Hosting;
@@ -140,7 +141,7 @@ public sealed class TestSilo
         catch (Exception exception)
         {
             // A real process would end now, with its replicas.
-            await (joined.Task.IsCompleted ? EndAsync(host, new(canceled: true)) : ((IAsyncDisposable)host).DisposeAsync().AsTask());
+            await (joined.Task.IsCompleted ? EndAsync(host, new(canceled: true)) : FailedSilo.DisposeAsync(host));
             if (patience.IsCancellationRequested)
             {
                 throw new TimeoutException($"{Name} has not started after {StartPatience}. {cluster.Log.DescribeEnd()}", exception);

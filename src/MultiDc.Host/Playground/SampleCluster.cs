@@ -6,6 +6,7 @@ using MultiDc.Client;
 using MultiDc.Client.Hosting;
 using MultiDc.CommandLine;
 using MultiDc.OrleansProviders.Applications;
+using MultiDc.OrleansProviders.OrleansInternals;
 using MultiDc.Server.Hosting;
 using MultiDc.Trials.Launching;
 using Orleans.Configuration;
@@ -77,7 +78,7 @@ internal sealed class SampleCluster(string folder, Surroundings surroundings)
 
         // The killed predecessor had another port, so Orleans would wait for it instead of replacing it.
         await host.Services.GetRequiredService<IMembershipTable>().DeleteMembershipTableEntriesAsync(cluster, stop);
-        await host.StartAsync(stop);
+        await FailedSilo.StartOrDisposeAsync(host, stop);
         surroundings.HasStarted();
         var grain = host.Services.GetRequiredService<IGrainFactory>().GetGrain<ISampleGrain>("visits");
         while (await timer.WaitForNextTickAsync(stop))

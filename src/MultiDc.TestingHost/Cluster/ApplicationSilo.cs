@@ -6,6 +6,7 @@ using MultiDc.OrleansProviders.GlobalGrains;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
 using MultiDc.OrleansProviders.GlobalGrains.Relay;
+using MultiDc.OrleansProviders.OrleansInternals;
 using MultiDc.TestingHost.InMemory;
 using Orleans.Configuration;
 
@@ -49,8 +50,18 @@ internal sealed class ApplicationSilo(MultiDcTestCluster cluster, string applica
                 });
             configure?.Invoke(silo);
         });
-        host = builder.Build();
-        await Task.Run(() => host.StartAsync());
+        var starting = host = builder.Build();
+        try
+        {
+            await Task.Run(() => starting.StartAsync());
+        }
+        catch
+        {
+            host = null;
+            await FailedSilo.DisposeAsync(starting);
+            throw;
+        }
+
         Keyspace = Services.GetRequiredService<OwnershipOptions>().Keyspace;
     }
 

@@ -5,6 +5,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using MultiDc.OrleansProviders.OrleansInternals;
 using Orleans.Configuration;
 
 namespace MultiDc.OrleansProviders.Tests.Silos;
@@ -42,16 +43,8 @@ internal sealed class AppHost : IAsyncDisposable
         configure(builder);
         builder.UseOrleans(app.Configure);
         app.host = builder.Build();
-        try
-        {
-            await app.host.StartAsync();
-            return app;
-        }
-        catch
-        {
-            await ((IAsyncDisposable)app.host).DisposeAsync();
-            throw;
-        }
+        await FailedSilo.StartOrDisposeAsync(app.host);
+        return app;
     }
 
     public IProbeGrain Grain(string key) => Grains.GetGrain<IProbeGrain>(key);
