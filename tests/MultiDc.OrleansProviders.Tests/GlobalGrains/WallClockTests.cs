@@ -1,6 +1,7 @@
 using System.Text;
 using MultiDc.Client.Locks;
 using MultiDc.Grains;
+using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.Testing.Time;
 
 namespace MultiDc.OrleansProviders.Tests.GlobalGrains;
@@ -39,6 +40,28 @@ public sealed class WallClockTests(World world) : WorldTests(world)
         EndLeaseUnnoticed();
         World.Notes.GateOf($"vm/{Key}").SetResult();
         await Assert.ThrowsAsync<GlobalGrainOutcomeUnknownException>(() => call);
+    });
+
+    [Fact]
+    public Task A_call_that_waits_for_the_lease_keeps_its_grain_from_moving() => WithSiloAsync(async () =>
+    {
+        await Grain.DescribeAsync();
+        var ownership = Assert.Single(Service<GlobalActivations>("vm").All);
+        await World.UntilAsync(() => !ownership.IsBusy);
+        var mayRenew = new TaskCompletionSource();
+        faults.OnWrite = (_, write) => write is not KeepAliveOperation ? null : WriteFault.Custom(async send =>
+        {
+            await mayRenew.Task;
+            return await send();
+        });
+        leaseClock.Step(TimeSpan.FromDays(1));
+
+        var call = Grain.DescribeAsync();
+        await World.UntilAsync(() => ownership.IsBusy || call.IsCompleted);
+        var hasWaited = !call.IsCompleted;
+        mayRenew.SetResult();
+        Assert.True(hasWaited, "The grain seemed idle for as long as its call waited.");
+        await call;
     });
 
     [Fact]

@@ -34,6 +34,8 @@ internal sealed partial class ActivationGuard(
 
     public async Task InvokeAsync(IIncomingGrainCallContext call, Ownership ownership)
     {
+        // The call counts while it waits for the lease. Otherwise a move could begin, and lose what the call then changes in memory.
+        using var counted = ownership.BeginCall();
         await ownership.ConfirmLeaseAsync();
         if (!ownership.IsValid)
         {
@@ -46,7 +48,6 @@ internal sealed partial class ActivationGuard(
         var running = ownership.Reads is { } reads && GrainMethods.KindOf(call.Request) is MethodKind.Changing or MethodKind.Tick
             ? ChangeAsync(call, ownership, reads)
             : call.Invoke();
-        ownership.BeginCall();
         var patience = running.IsCompleted ? default : ownership.PatienceOf(OrleansTypes.IsOfTransactions(call.Request.GetInterfaceType()));
         try
         {
@@ -81,10 +82,6 @@ internal sealed partial class ActivationGuard(
         {
             // The caller would take it for a refusal of this call, and repeat that.
             throw new GlobalGrainOutcomeUnknownException(ownership.Grain, nested.Message);
-        }
-        finally
-        {
-            ownership.EndCall();
         }
 
         if (!ownership.IsValid)

@@ -96,13 +96,12 @@ internal sealed class Ownership(IGrainContext context, Guid id, TimeProvider tim
 
     public void EndLoading() => hasLoaded = true;
 
-    public void BeginCall()
+    public RunningCall BeginCall()
     {
         Interlocked.Increment(ref runningCalls);
         wasCalled = true;
+        return new(this);
     }
-
-    public void EndCall() => Interlocked.Decrement(ref runningCalls);
 
     /// <summary>A method or a client can have a longer timeout than this silo. A deactivation then waits as long as that caller.</summary>
     public void NoteCallerTimeout(TimeSpan timeout)
@@ -163,6 +162,12 @@ internal sealed class Ownership(IGrainContext context, Guid id, TimeProvider tim
         }
 
         await calls.CancelAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>Keeps the activation busy until it is disposed of.</summary>
+    internal readonly struct RunningCall(Ownership ownership) : IDisposable
+    {
+        public void Dispose() => Interlocked.Decrement(ref ownership.runningCalls);
     }
 
     private sealed record PatientCaller(long CalledAt, TimeSpan Timeout);
