@@ -19,6 +19,11 @@ internal sealed class StoredPlaces(IServiceProvider services)
 {
     private readonly DeclaredStates states = new(services);
     private readonly MultiDcGlobalGrainOptions marks = services.GetRequiredService<IOptions<MultiDcGlobalGrainOptions>>().Value;
+    private readonly ProviderValidator[] storages =
+    [
+        .. services.GetServices<IConfigurationValidator>().OfType<ProviderValidator>()
+            .Where(static provider => provider.Options is MultiDcStorageOptions),
+    ];
 
     public IEnumerable<StoredPlace> Find()
     {
@@ -67,12 +72,13 @@ internal sealed class StoredPlaces(IServiceProvider services)
             return [];
         }
 
-        return services.GetServices<IConfigurationValidator>().OfType<ProviderValidator>()
-            .Where(static provider => provider.Options is MultiDcStorageOptions).Select(static provider => provider.Name);
+        return storages.Select(static provider => provider.Name);
     }
 
-    private MultiDcStorageOptions? FindStorage(string name) =>
-        (services.GetKeyedService<IGrainStorage>(name) as MultiDcGrainStorage)?.Options;
+    // The application may have wrapped our storage in its own class, or given it a second name.
+    private MultiDcProviderOptions? FindStorage(string name) =>
+        Array.Find(storages, provider => provider.Name == name)?.Options
+        ?? (services.GetKeyedService<IGrainStorage>(name) as MultiDcGrainStorage)?.Options;
 
     private string? ApplicationOf(MultiDcProviderOptions options) => new ProviderConnection(services, options).Application;
 

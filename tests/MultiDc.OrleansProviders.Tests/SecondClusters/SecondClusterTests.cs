@@ -37,6 +37,21 @@ public sealed class SecondClusterTests : ProviderTests
     }
 
     [Fact]
+    public async Task A_storage_that_the_application_has_wrapped_counts_too()
+    {
+        await using var east = await StartAsync("east", Wrap);
+
+        Assert.Matches("of cluster 'east'.*probe", await RefusalOf(StartAsync("west", Wrap)));
+
+        static void Wrap(ISiloBuilder silo)
+        {
+            var create = silo.Services.Last(static one => one.ServiceType == typeof(IGrainStorage) && "Default".Equals(one.ServiceKey))
+                .KeyedImplementationFactory!;
+            silo.Services.AddKeyedSingleton<IGrainStorage>("Default", (services, key) => new Wrapper((IGrainStorage)create(services, key)));
+        }
+    }
+
+    [Fact]
     public async Task Of_two_clusters_that_start_together_with_one_id_exactly_one_runs()
     {
         // Each silo looks for the other between its first and its second write. Both see the other as a candidate.
@@ -236,4 +251,18 @@ public sealed class SecondClusterTests : ProviderTests
             configure(silo.AddMultiDcGrainStorageAsDefault());
         });
     });
+
+    private sealed class Wrapper(IGrainStorage inner) : IGrainStorage, ILifecycleParticipant<ISiloLifecycle>
+    {
+        public void Participate(ISiloLifecycle lifecycle) => ((ILifecycleParticipant<ISiloLifecycle>)inner).Participate(lifecycle);
+
+        public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
+            inner.ReadStateAsync(stateName, grainId, grainState);
+
+        public Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
+            inner.WriteStateAsync(stateName, grainId, grainState);
+
+        public Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
+            inner.ClearStateAsync(stateName, grainId, grainState);
+    }
 }
