@@ -31,6 +31,19 @@ public sealed class ChangedClassTests : TwoVersionTests
     }
 
     [Fact]
+    public async Task A_new_member_of_a_binary_state_is_not_translated_when_it_replaces_another()
+    {
+        Form = StoredAs.Binary;
+        await CreateAsync(Old, new V1.Shipment { Status = V1.Status.Paid, Weight = 3 });
+        await RequireFormAsync(StoredAs.Binary);
+
+        // The initial value Sent has the number that the stored state calls Paid.
+        var failure = await Assert.ThrowsAsync<Newtonsoft.Json.JsonSerializationException>(() => ReadAsync<V2.Shipment>(New));
+
+        Assert.Contains("both its members and the numbers of an enum", failure.Message);
+    }
+
+    [Fact]
     public async Task A_zero_stays_in_a_converted_enum_in_a_struct_and_behind_a_setter()
     {
         await CreateAsync(Old, new V1.Defaults());

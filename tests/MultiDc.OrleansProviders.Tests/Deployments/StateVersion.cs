@@ -41,6 +41,9 @@ internal sealed partial class StateVersion
     /// <summary>What was done to the previous version.</summary>
     public List<string> Changes { get; } = [];
 
+    /// <summary>True if the classes have <c>[GenerateSerializer]</c>, and each member has its key as its <c>[Id]</c>.</summary>
+    public bool HasIds { get; private init; }
+
     public Type State { get; private set; } = null!;
 
     public Type Item { get; private set; } = null!;
@@ -49,9 +52,10 @@ internal sealed partial class StateVersion
 
     /// <param name="assemblyName">All versions share it.</param>
     /// <param name="random">Chooses the members.</param>
-    public static StateVersion First(string assemblyName, Random random)
+    /// <param name="hasIds">See <see cref="HasIds"/>.</param>
+    public static StateVersion First(string assemblyName, Random random, bool hasIds = false)
     {
-        var version = new StateVersion(assemblyName);
+        var version = new StateVersion(assemblyName) { HasIds = hasIds };
         for (var i = 0; i < 4; i++)
         {
             version.Add(version.StateMembers, random);
@@ -72,6 +76,7 @@ internal sealed partial class StateVersion
             StateMembers = [.. StateMembers],
             ItemMembers = [.. ItemMembers],
             Statuses = [.. Statuses],
+            HasIds = HasIds,
             lastKey = lastKey,
         };
         for (var changes = random.Next(1, 4); changes > 0; changes--)
@@ -103,7 +108,7 @@ internal sealed partial class StateVersion
 
     private static FieldInfo FieldOf(Type type, MemberSpec member) => type.GetField(FieldNameOf(member), Instance)!;
 
-    private static MethodInfo AddProperty(TypeBuilder type, string name, FieldBuilder field)
+    private static PropertyBuilder AddProperty(TypeBuilder type, string name, FieldBuilder field)
     {
         var property = type.DefineProperty(name, PropertyAttributes.None, field.FieldType, null);
         property.SetGetMethod(Accessor($"get_{name}", field.FieldType, [], code => code.Emit(OpCodes.Ldfld, field)));
@@ -112,7 +117,7 @@ internal sealed partial class StateVersion
             code.Emit(OpCodes.Ldarg_1);
             code.Emit(OpCodes.Stfld, field);
         }));
-        return property.GetMethod!;
+        return property;
 
         MethodBuilder Accessor(string methodName, Type result, Type[] parameters, Action<ILGenerator> emit)
         {
@@ -123,6 +128,19 @@ internal sealed partial class StateVersion
             emit(code);
             code.Emit(OpCodes.Ret);
             return method;
+        }
+    }
+
+    private static void AddId(MemberSpec member, FieldBuilder field, PropertyBuilder? property)
+    {
+        var id = new CustomAttributeBuilder(typeof(IdAttribute).GetConstructor([typeof(uint)])!, [(uint)member.Key]);
+        if (property is null)
+        {
+            field.SetCustomAttribute(id);
+        }
+        else
+        {
+            property.SetCustomAttribute(id);
         }
     }
 
@@ -214,12 +232,23 @@ internal sealed partial class StateVersion
     private Type EmitClass(ModuleBuilder module, string name, List<MemberSpec> members)
     {
         var type = module.DefineType(name, TypeAttributes.Public);
+        if (HasIds)
+        {
+            type.SetCustomAttribute(new(typeof(GenerateSerializerAttribute).GetConstructor([])!, []));
+        }
+
         var constructor = type.DefineConstructor(MethodAttributes.Public, CallingConventions.Standard, []).GetILGenerator();
         foreach (var member in members)
         {
             var visibility = member.Access == MemberAccess.PublicField ? FieldAttributes.Public : FieldAttributes.Private;
             var field = type.DefineField(FieldNameOf(member), TypeOf(member.Kind), visibility);
-            AddReader(type, member, field, member.Access == MemberAccess.Property ? AddProperty(type, member.Name, field) : null);
+            var property = member.Access == MemberAccess.Property ? AddProperty(type, member.Name, field) : null;
+            if (HasIds)
+            {
+                AddId(member, field, property);
+            }
+
+            AddReader(type, member, field, property?.GetMethod);
             constructor.Emit(OpCodes.Ldarg_0);
             EmitInitialValue(constructor, member);
             constructor.Emit(OpCodes.Stfld, field);

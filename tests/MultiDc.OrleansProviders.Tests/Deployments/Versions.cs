@@ -9,6 +9,14 @@ internal static class V1
     [GenerateSerializer]
     internal enum Status { Open, Paid, Sent }
 
+    [GenerateSerializer]
+    internal sealed class Shipment
+    {
+        [Id(0)] public Status Status { get; set; }
+
+        [Id(1)] public int Weight { get; set; }
+    }
+
     [GenerateSerializer, Flags]
     internal enum Rights { None = 0, Read = 1, Write = 2 }
 
@@ -118,6 +126,14 @@ internal static class V2
 {
     [GenerateSerializer]
     internal enum Status { Draft, Sent, Open, Paid }
+
+    [GenerateSerializer]
+    internal sealed class Shipment
+    {
+        [Id(0)] public Status Status { get; set; }
+
+        [Id(2)] public Status Next { get; set; } = Status.Sent;
+    }
 
     [GenerateSerializer, Flags]
     internal enum Rights { None = 0, Share = 1, Read = 2, Write = 4 }

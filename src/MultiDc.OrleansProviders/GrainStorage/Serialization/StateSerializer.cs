@@ -134,7 +134,7 @@ internal sealed class StateSerializer : IGrainStorageSerializer
 
     private T? ReadBinary<T>(ReadOnlyMemory<byte> content, StateRead read)
     {
-        var state = binary.Read<T>(content, read, out var hasNewMembers);
+        var state = binary.Read<T>(content, read, out var hasOtherMembers);
         if (read.Enums is not { IsRenumbered: true })
         {
             read.Enums?.EncounterAll();
@@ -142,7 +142,8 @@ internal sealed class StateSerializer : IGrainStorageSerializer
         }
 
         // Orleans has taken the numbers as they are. An exact copy translates them all, so none may come from an initializer.
-        if (hasNewMembers || exact.Write(state, typeof(T), new(shapes), widensNumbers: false) is not { Differences: [], Content: { } copy }
+        if (hasOtherMembers
+            || exact.Write(state, typeof(T), new(shapes), widensNumbers: false) is not { Differences: [], Content: { } copy }
             || !ExactFormat.TryFind(copy, out var inner))
         {
             throw new JsonSerializationException(

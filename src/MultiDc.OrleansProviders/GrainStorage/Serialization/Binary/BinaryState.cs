@@ -17,12 +17,12 @@ internal sealed class BinaryState(Serializer orleans, TypeShapes shapes)
 
     /// <param name="content">The stored state.</param>
     /// <param name="read">Receives its unknown members.</param>
-    /// <param name="hasNewMembers">True if a member may have kept its initial value. It is found only if the enums are renumbered.</param>
-    public T? Read<T>(ReadOnlyMemory<byte> content, StateRead read, out bool hasNewMembers)
+    /// <param name="hasOtherMembers">True if the class has gained or lost a member. It is found only if the enums are renumbered.</param>
+    public T? Read<T>(ReadOnlyMemory<byte> content, StateRead read, out bool hasOtherMembers)
     {
         using var reading = orleans.SessionPool.GetSession();
         var state = orleans.Deserialize<T>(content.Span[Header.Length..], reading);
-        hasNewMembers = false;
+        hasOtherMembers = false;
         if (!read.PrecedesWrite && read.Enums is not { IsRenumbered: true })
         {
             return state;
@@ -31,7 +31,7 @@ internal sealed class BinaryState(Serializer orleans, TypeShapes shapes)
         using var writing = orleans.SessionPool.GetSession();
         var fields = reading.ReferencedObjects.CurrentReferenceId;
         var again = TrySerialize(state, writing);
-        hasNewMembers = writing.ReferencedObjects.CurrentReferenceId != fields;
+        var hasOtherCount = writing.ReferencedObjects.CurrentReferenceId != fields;
         if (again is { } written && !content.Span.StartsWith(written.Span))
         {
             new UnknownFields(reading, writing, read).Find(content[Header.Length..], written[Header.Length..]);
@@ -41,6 +41,8 @@ internal sealed class BinaryState(Serializer orleans, TypeShapes shapes)
             read.Obstacle = "It has stored members that this version of the class lacks, and the class no longer fits the binary format.";
         }
 
+        // A removed member can hide an added one from the count.
+        hasOtherMembers = hasOtherCount || read.Unknown.Count > 0 || read.Obstacle is not null;
         return state;
     }
 
