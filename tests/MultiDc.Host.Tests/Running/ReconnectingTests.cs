@@ -39,12 +39,15 @@ public sealed class ReconnectingTests(ITestOutputHelper output) : IAsyncLifetime
     public void Dispose() => certificates.Dispose();
 
     [Fact]
-    public async Task A_CA_that_is_renewed_in_one_datacenter_is_reported_everywhere_until_a_bundle_has_both()
+    public async Task A_CA_that_is_renewed_in_one_datacenter_is_reported_everywhere_until_all_have_the_bundle()
     {
         await silos.StartAllAsync();
         using var renewed = new TestCertificates("shop-ca");
+
+        // Only east gets the bundle. Without the former CA, it would close its open connections.
+        certificates.Trust(certificates, renewed);
+        InstallCaFile(["east"]);
         BalancedSilos.Install(renewed.OfSilos("east"), silos.CertificateOf("east"));
-        BalancedSilos.Install(renewed.CaFile, silos.CaFileOf("east"));
 
         var cause = $"gateway {silos.GatewayOf("east")} of east: its certificate was issued by 'CN=shop-ca' (key ID ";
         await silos["west"].WaitForLineAsync(cause);
@@ -58,7 +61,6 @@ public sealed class ReconnectingTests(ITestOutputHelper output) : IAsyncLifetime
         Assert.Contains("SHA-256 fingerprint", findings);
         Assert.DoesNotContain("open the firewall", findings);
 
-        certificates.Trust(certificates, renewed);
         InstallCaFile([.. BalancedSilos.Datacenters, "admin"]);
         await silos["west"].WaitForLineAsync("of east work again");
         await silos.UntilSafeAsync();
