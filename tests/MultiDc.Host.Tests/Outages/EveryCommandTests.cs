@@ -114,7 +114,7 @@ public sealed class EveryCommandTests
 
     [Fact]
     [Trait("Tier", "system")]
-    [Trait("Group", "operations")]
+    [Trait("Group", "outages")]
     public async Task Every_command_works_while_a_datacenter_is_down_or_says_why_it_needs_it()
     {
         await using var system = new OutageSystem(usesPostgres: false);

@@ -4,7 +4,7 @@ namespace MultiDc.Host.Tests.Outages;
 
 /// <summary>Keyspaces that begin while a datacenter is down, and after it was replaced.</summary>
 [Trait("Tier", "system")]
-[Trait("Group", "operations")]
+[Trait("Group", "outages")]
 public sealed class OutageTests
 {
     private const int Keys = 2_000;

@@ -13,7 +13,7 @@ namespace MultiDc.Host.Tests.Running;
 /// <summary>Follows "Renew the CA" in docs/operate/security.md while an application reads and writes.</summary>
 [Collection(Alone.Name)]
 [Trait("Tier", "system")]
-[Trait("Group", "operations")]
+[Trait("Group", "outages")]
 public sealed class CaRenewalTests(ITestOutputHelper output) : IAsyncLifetime, IDisposable
 {
     private const int Reloaded = 3020;

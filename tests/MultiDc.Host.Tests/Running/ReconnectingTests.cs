@@ -8,7 +8,7 @@ namespace MultiDc.Host.Tests.Running;
 /// <summary>Changes that affect only new connections, while the open ones keep working.</summary>
 [Collection(Alone.Name)]
 [Trait("Tier", "system")]
-[Trait("Group", "operations")]
+[Trait("Group", "outages")]
 public sealed class ReconnectingTests(ITestOutputHelper output) : IAsyncLifetime, IDisposable
 {
     private const string AtRisk = "This silo could not reconnect to gateway";
