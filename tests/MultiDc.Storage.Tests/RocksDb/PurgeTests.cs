@@ -26,6 +26,9 @@ public sealed class PurgeTests : IDisposable
         var folder = folders.New();
         var store = await RocksDbTestStore.OpenAsync(folder);
         var replica = await WriteAsync(store);
+
+        // After the delete, RocksDB may merge the files at any time.
+        Assert.NotEmpty(FolderSearch.FilesWith(folder, Value));
         if (how != "deleted before a flush")
         {
             await replica.State.FlushAsync();
@@ -41,8 +44,6 @@ public sealed class PurgeTests : IDisposable
         await using (store)
         {
             await store.Reclaiming;
-            Assert.NotEmpty(FolderSearch.FilesWith(folder, Value));
-
             await store.PurgeAsync();
 
             await FolderSearch.RequireGoneAsync(folder, Key, Value);
