@@ -13,12 +13,17 @@ const markup = '<b>tea</b> & 50%/off?';
 
 async function openDashboard(context) {
   const dashboard = await context.newPage();
-  await dashboard.goto(/http:\S+\/login\?t=\w+/.exec(readFileSync(file, 'utf8'))[0]);
-  const rowOf = name => dashboard.getByRole('row').filter({ has: dashboard.getByText(name, { exact: true }) });
+  dashboard.setDefaultTimeout(patienceMs);
+  await dashboard.goto(/http:\S+?\/login\?t=\w+/.exec(readFileSync(file, 'utf8'))[0]);
+  const actionsOf = name => button(dashboard, `Actions for ${name}`);
+  const link = dashboard.getByRole('link', { name: 'Console', exact: true });
+
+  // A resource's row has no role. It is the innermost element that has both its actions and a link.
+  const row = dashboard.locator('div').filter({ has: actionsOf('multidc-dc2') }).filter({ has: link }).last();
   return {
-    console: await rowOf('multidc-dc2').getByRole('link', { name: 'Console' }).getAttribute('href'),
+    console: await row.locator(link).getAttribute('href'),
     async run(command) {
-      await rowOf('web-dc1').getByRole('button', { name: 'Actions' }).click();
+      await actionsOf('web-dc1').click();
       const item = dashboard.getByRole('menuitem', { name: `${command} datacenter dc1` });
       await item.waitFor();
       await dashboard.screenshot({ path: join(folder, `template-dashboard-${command}.png`) });

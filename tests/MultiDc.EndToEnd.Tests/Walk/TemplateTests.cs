@@ -86,7 +86,7 @@ public sealed class TemplateTests(ITestOutputHelper output)
             // Any warning fails a build, including those of the recommended analyzers. Only this shell may see the playground's lock file.
             await newcomer.FollowAsync(
             [
-                Command("export TreatWarningsAsErrors=true MSBuildTreatWarningsAsErrors=true AnalysisLevel=10.0-recommended"),
+                Command("export TreatWarningsAsErrors=true MSBuildTreatWarningsAsErrors=true AnalysisLevel=11.0-recommended"),
                 Command("export XDG_DATA_HOME=~/.local/share UseSharedCompilation=false"),
                 .. PageWalk.StepsOf(FirstApplication, "## Install MultiDc"),
             ]);
