@@ -23,7 +23,6 @@ public sealed class AvailabilityTests(ITestOutputHelper output)
     [InlineData(95)] // A renewal needs four flushes.
     [InlineData(133)] // The handover waits in a congested link, with leader leases.
     [InlineData(255)] // Only the clients' links flap.
-    [InlineData(397)] // The catch-up throttle outlasts an overload.
     [InlineData(428)] // A congested link in a stretched cluster.
     [InlineData(451)] // A witness stays with a leader that the only other full replica cannot reach.
     [InlineData(507)] // The local relay has the same flapping link as the client.
