@@ -29,11 +29,12 @@ internal sealed class Edition
             state => IndexValue.Of(select((Order)state)));
     }
 
-    public static Edition First { get; } = new("First", Order.Parse, static order => order.Customer);
+    // Not cached, because one process activates the planted bugs in turn, and some of them change the fingerprint.
+    public static Edition First => new("First", Order.Parse, static order => order.Customer);
 
-    public static Edition OtherSelector { get; } = new("OtherSelector", Order.Parse, static order => order.Customer?.Replace('a', 'b'));
+    public static Edition OtherSelector => new("OtherSelector", Order.Parse, static order => order.Customer?.Replace('a', 'b'));
 
-    public static Edition OtherInitialValue { get; } = new("OtherInitialValue", ParseWithInitialValue, static order => order.Customer);
+    public static Edition OtherInitialValue => new("OtherInitialValue", ParseWithInitialValue, static order => order.Customer);
 
     public Func<ReadOnlyMemory<byte>, Order> Parse { get; }
 

@@ -85,7 +85,7 @@ internal sealed class GrainHost(IndexWorld world, ClientProcess process, Edition
     private async Task<Activation> ActivateAsync(StoredGrain grain)
     {
         var stored = await store.ReadAsync(grain.StateKey, default);
-        var state = stored is null ? null : (edition ?? Edition.First).Parse(stored.Content);
+        var state = stored is null ? null : (edition?.Parse ?? Order.Parse)(stored.Content);
         var activation = new Activation(state ?? new()) { ETag = stored?.ETag ?? default, Writer = NewWriter(grain) };
         activation.Writer?.OnRead(activation.ETag, state);
         return activation;

@@ -8,7 +8,8 @@ internal sealed record StreamRunPlan
     /// <summary>In earlier seeds, every read returns the newest state.</summary>
     private const ulong FirstSeedWithLaggingReplicas = 200_000;
 
-    private static readonly MultiDcStreamOptions Defaults = new();
+    // Not cached, because one process activates the planted bugs in turn.
+    private static MultiDcStreamOptions Defaults => new();
 
     public StreamRunPlan(ulong seed, RunRandom random)
     {
