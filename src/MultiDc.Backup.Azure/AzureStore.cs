@@ -20,9 +20,7 @@ internal sealed class AzureStore(BlobContainerClient container, string prefix) :
         try
         {
             using var blob = (await BlobOf(name).DownloadStreamingAsync(null, cancellationToken).ConfigureAwait(false)).Value;
-            var content = new byte[Math.Min(blob.Details.ContentLength, IBackupStore.MaxReadBytes)];
-            await blob.Content.ReadExactlyAsync(content, cancellationToken).ConfigureAwait(false);
-            return content;
+            return await ResponseBody.ReadAsync(blob.Content, blob.Details.ContentLength, cancellationToken).ConfigureAwait(false);
         }
         catch (RequestFailedException exception) when (exception.ErrorCode == BlobErrorCode.BlobNotFound)
         {

@@ -24,9 +24,7 @@ internal sealed class S3Store(AmazonS3Client client, string bucket, string prefi
         try
         {
             using var response = await client.GetObjectAsync(bucket, prefix + name, cancellationToken).ConfigureAwait(false);
-            var content = new byte[Math.Min(response.ContentLength, IBackupStore.MaxReadBytes)];
-            await response.ResponseStream.ReadExactlyAsync(content, cancellationToken).ConfigureAwait(false);
-            return content;
+            return await ResponseBody.ReadAsync(response.ResponseStream, response.ContentLength, cancellationToken).ConfigureAwait(false);
         }
         catch (AmazonS3Exception exception) when (exception.ErrorCode == "NoSuchKey")
         {

@@ -75,9 +75,13 @@ internal sealed class BackupFolder(string path)
         [
             .. Directory.EnumerateFiles(Manifests, $"*{ManifestEnding}")
                 .Select(static file => System.IO.Path.GetFileNameWithoutExtension(file))
+                .Where(name => BackupIds.IsId(name) || BeginsAsBackup(ManifestOf(name)))
+
+                // A renamed backup keeps its parts, but its name does not say that it is the newest.
+                .OrderBy(BackupIds.IsId)
 
                 // Several backups of the same second have numbers.
-                .OrderBy(static id => id.Split('Z')[0], StringComparer.Ordinal)
+                .ThenBy(static id => id.Split('Z')[0], StringComparer.Ordinal)
                 .ThenBy(static id => id.Length)
                 .ThenBy(static id => id, StringComparer.Ordinal),
         ];
@@ -206,8 +210,9 @@ internal sealed class BackupFolder(string path)
     /// <summary>The names of all parts that an unfinished backup has.</summary>
     /// <exception cref="BackupDamagedException">One of its lists cannot be read.</exception>
     public IEnumerable<string> UnfinishedParts() => !Directory.Exists(Unfinished) ? []
-        : Directory.EnumerateFiles(Unfinished, $"*{PartListEnding}").SelectMany(static file => PartList.Read(file).Parts)
-            .Select(static part => part.Sha256);
+        : Directory.EnumerateFiles(Unfinished, $"*{PartListEnding}")
+            .Where(static file => !System.IO.Path.GetFileName(file).StartsWith("._", StringComparison.Ordinal))
+            .SelectMany(static file => PartList.Read(file).Parts).Select(static part => part.Sha256);
 
     /// <summary>Deletes all other parts. Files that are no parts stay, and links are not followed.</summary>
     public void DeletePartsExcept(IReadOnlySet<string> used)
@@ -226,6 +231,16 @@ internal sealed class BackupFolder(string path)
                 }
             }
         }
+    }
+
+    // Other programs add files of their own, such as the ._NAME of macOS.
+    private static bool BeginsAsBackup(string file)
+    {
+        var expected = """{"type":"backup","""u8;
+        var beginning = new byte[expected.Length];
+        using var stream = File.OpenRead(file);
+        stream.ReadAtLeast(beginning, beginning.Length, throwOnEndOfStream: false);
+        return expected.SequenceEqual(beginning);
     }
 
     // The file is what allows later calls to delete parts here. So the folder must be empty before.

@@ -20,6 +20,8 @@ internal static partial class BackupIds
         return $"{last.Groups["time"].Value}Z-{number + 1}";
     }
 
+    public static bool IsId(string name) => Pattern().IsMatch(name);
+
     [GeneratedRegex("^(?<time>[0-9-]{10}T[0-9.-]+)Z(-(?<number>[0-9]{1,9}))?$")]
     private static partial Regex Pattern();
 }
