@@ -50,7 +50,16 @@ internal abstract partial class ProviderBuilder
 
     private static void Bind(IConfigurationSection section, object options)
     {
-        var copy = DoubtfulSetting.Prepare(section, options, ignoresEmptyModes: true);
+        IConfigurationSection copy;
+        try
+        {
+            copy = DoubtfulSetting.Prepare(section, options, ignoresEmptyModes: true);
+        }
+        catch (InvalidOperationException duration)
+        {
+            throw new OrleansConfigurationException(duration.Message, duration);
+        }
+
         if (SizeSettings.Expand(copy, options.GetType()) is [var problem, ..])
         {
             throw new OrleansConfigurationException(problem);

@@ -26,12 +26,14 @@ public sealed class DurationSettingsTests
     [Theory]
     [InlineData("5", 5)]
     [InlineData("24:00:00", 24)]
-    public void A_value_that_dotnet_reads_as_days_keeps_that_meaning_with_a_warning(string text, int days)
+    public void A_value_that_dotnet_would_read_as_days_is_refused(string text, int days)
     {
-        var settings = ReadAsSilo(Period, text);
-        Assert.Equal(TimeSpan.FromDays(days), settings.Options.RingRefreshPeriod);
-        Assert.StartsWith(
-            $"{Period} is '{text}', which means {days} days.", Assert.Single(settings.DoubtfulSettings).Warning, StringComparison.Ordinal);
+        var expected = $"'{text}' is ambiguous, because .NET would read it as {days} days";
+        var ofSilo = Assert.Throws<OptionsValidationException>(() => ReadAsSilo(Period, text));
+        var ofClient = Assert.ThrowsAny<Exception>(() => MultiDcClientOptions.Read(With("MultiDc:DefaultTimeout", text)));
+
+        Assert.Contains($"{Period} {expected}", ofSilo.Message, StringComparison.Ordinal);
+        Assert.Contains($"MultiDc:DefaultTimeout {expected}", ofClient.Message, StringComparison.Ordinal);
     }
 
     [Theory]

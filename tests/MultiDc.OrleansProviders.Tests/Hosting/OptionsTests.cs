@@ -32,7 +32,7 @@ public sealed class OptionsTests : ProviderTests
     [InlineData("leads back", $"{Section}CopyFrom=Default")]
     [InlineData(
         "leads back", $"{Section}CopyFrom=b", "Orleans:GrainStorage:b:ProviderType=MultiDc", "Orleans:GrainStorage:b:CopyFrom=Default")]
-    [InlineData("TakeoverDelay is 5.00:00:00", "Orleans:Reminders:ProviderType=MultiDc", "Orleans:Reminders:TakeoverDelay=5")]
+    [InlineData("TakeoverDelay '5' is ambiguous", "Orleans:Reminders:ProviderType=MultiDc", "Orleans:Reminders:TakeoverDelay=5")]
     [InlineData("InitializationTimeout is", "Orleans:Clustering:ProviderType=MultiDc", "Orleans:Clustering:InitializationTimeout=0")]
     [InlineData("directory 'a'", "Orleans:GrainDirectory:a:ProviderType=MultiDc", "Orleans:GrainDirectory:a:Keyspace=?")]
     [InlineData("Application is not set", "MultiDc:Datacenters:0:Name=dc1")]

@@ -6,27 +6,22 @@ namespace MultiDc.Routing.Settings;
 
 /// <summary>
 /// A setting that gets a warning. An empty number, time or switch is ignored, because the binder would turn it into zero, fail, or drop the
-/// list element that contains it. A duration that .NET reads as days, such as <c>5</c>, keeps that meaning.
+/// list element that contains it.
 /// </summary>
-internal sealed class DoubtfulSetting(string path, string? value, object owner, PropertyInfo property)
+internal sealed class DoubtfulSetting(string path, object owner, PropertyInfo property)
 {
     public string Path => path;
 
-    /// <summary>For an empty setting, it names the current value, which is the default unless code has set another one.</summary>
-    public string Warning => IsIgnored
-        ? string.Create(
-            CultureInfo.InvariantCulture, $"{path} is empty, so {property.GetValue(owner)} is used. Give the setting a value, or remove it")
-        : $"{path} is '{value}', which means {DurationSetting.ReadImpliedDays(value)} days. Write it with a unit, such as 30s, 12h or 7d";
-
-    private bool IsIgnored => string.IsNullOrWhiteSpace(value);
+    /// <summary>It names the current value, which is the default unless code has set another one.</summary>
+    public string Warning => string.Create(
+        CultureInfo.InvariantCulture, $"{path} is empty, so {property.GetValue(owner)} is used. Give the setting a value, or remove it");
 
     /// <summary>Finds the doubtful settings of a section, before or after it is bound to the options.</summary>
     public static List<DoubtfulSetting> FindAll(IConfiguration section, object options, bool ignoresEmptyModes = false) =>
     [
         .. Walk(section, options)
-            .Where(one => IsEmpty(one.Setting, one.Member.PropertyType, ignoresEmptyModes)
-                || (one.IsDuration && DurationSetting.ReadImpliedDays(one.Setting.Value) is not null))
-            .Select(static one => new DoubtfulSetting(one.Setting.Path, one.Setting.Value, one.Owner, one.Member)),
+            .Where(one => IsEmpty(one.Setting, one.Member.PropertyType, ignoresEmptyModes))
+            .Select(static one => new DoubtfulSetting(one.Setting.Path, one.Owner, one.Member)),
     ];
 
     /// <summary>Returns a copy of the section for the binder, without empty settings and with durations in the form of .NET.</summary>

@@ -6,9 +6,16 @@ namespace MultiDc.Routing.Settings;
 internal static class DurationSetting
 {
     /// <summary>Returns the duration in a form that the binder reads.</summary>
-    /// <exception cref="InvalidOperationException">The text is not a duration.</exception>
+    /// <exception cref="InvalidOperationException">The text is not a duration, or has no unit.</exception>
     public static string Normalize(string path, string text)
     {
+        if (ReadImpliedDays(text) is { } days)
+        {
+            throw new InvalidOperationException(
+                $"{path} '{text}' is ambiguous, because .NET would read it as {Counted.Of(days, "day")}. Write it with a unit, such as "
+                + "30s, 12h or 7d");
+        }
+
         if (TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out _))
         {
             return text;
@@ -23,10 +30,10 @@ internal static class DurationSetting
         return TimeSpan.FromTicks((long)ticks.Value).ToString("c", CultureInfo.InvariantCulture);
     }
 
-    /// <summary>The days in a text that does not look as if it had any. .NET reads 5 as five days, and 24:00:00 as 24 days.</summary>
-    public static int? ReadImpliedDays(string? text)
+    // The days in a text that does not look as if it had any. .NET reads 5 as five days, and 24:00:00 as 24 days.
+    private static int? ReadImpliedDays(string text)
     {
-        var parts = (text ?? "").Split(':');
+        var parts = text.Split(':');
         var hasExplicitDays = parts.Length == 4 || parts[0].Contains('.', StringComparison.Ordinal);
         return !hasExplicitDays && TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out var read) && read.Days != 0 ? read.Days : null;
     }
