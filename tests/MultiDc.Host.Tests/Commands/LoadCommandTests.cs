@@ -133,12 +133,13 @@ public sealed class LoadCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Rows_of_one_key_are_written_in_the_order_of_the_file()
+    public async Task Rows_of_one_key_are_written_in_the_order_of_a_pipe()
     {
         // Three keys, interleaved: whatever is written at once, each key's values must arrive in order.
         var rows = Enumerable.Range(0, 600).Select(static i => (Key: $"k{i % 3}", Number: i)).ToArray();
-        var file = folder.File("a.csv", "id,n\n" + string.Join('\n', rows.Select(static r => $"{r.Key},{r.Number}")));
-        var (exitCode, _, _) = await command.RunAsync("load", file, "--key", "id", "--concurrency", "8");
+        command.Input = "id,n\n" + string.Join('\n', rows.Select(static r => $"{r.Key},{r.Number}"));
+        command.InputIsPipe = true;
+        var (exitCode, _, _) = await command.RunAsync("load", "-", "--key", "id", "--concurrency", "8", "--on-bad-line", "skip");
 
         Assert.Equal(0, exitCode);
         foreach (var key in rows.GroupBy(static r => r.Key))

@@ -49,8 +49,8 @@ public sealed class SpreadsheetTextTests : IDisposable
 
         var lines = Encoding.UTF8.GetString(run.RawOut);
         Assert.StartsWith(
-            "\uFEFF\"key\",\"value\"\r\n\"a\",\"'=HYPERLINK(\"\"http://example.com\"\",\"\"x\"\")\"\r\n", lines,
-            StringComparison.Ordinal);
+            "\uFEFF\"key\",\"value\",\"multidc.expires\"\r\n\"a\",\"'=HYPERLINK(\"\"http://example.com\"\",\"\"x\"\")\",\"\"\r\n",
+            lines, StringComparison.Ordinal);
         Assert.DoesNotMatch("(?<=[\",])\"?[=+@\\-\t\uFF1D]", lines.Replace("\"\"", "", StringComparison.Ordinal));
     }
 

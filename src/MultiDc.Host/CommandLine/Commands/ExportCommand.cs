@@ -14,9 +14,9 @@ internal static class ExportCommand
     private const int MostProblemsShown = 20;
 
     private const string Description = """
-        Print keys and values as a table with the columns 'key' and 'value', for spreadsheets and other programs. 'multidc load FILE --key
-        key --value value' imports the table again. Keys and values that are not text are skipped, and the command then exits with code
-        65. Use 'multidc backup' to keep everything.
+        Print keys and values as a table with the columns 'key', 'value' and 'multidc.expires', for spreadsheets and other programs.
+        'multidc load FILE --key key --value value' imports the table again, with its times to live. Keys and values that are not text are
+        skipped, and the command then exits with code 65. Use 'multidc backup' to keep everything.
         """;
 
     // Quotes keep spaces and line breaks. Without the mark, Excel assumes the encoding of its locale.
@@ -50,7 +50,7 @@ internal static class ExportCommand
             using var csv = isCsv ? CsvWriter.Create(stream, CsvOptions, leaveOpen: true) : null;
             if (csv is not null)
             {
-                WriteRecord(csv, "key", "value");
+                WriteRecord(csv, "key", "value", ExpiryColumn.Name);
             }
 
             var leftOut = 0L;
@@ -60,6 +60,7 @@ internal static class ExportCommand
                 var name = parsed.GetRequiredValue(keyspace);
                 var entries = await OpenAsync(work, name, beginning, snapshot.OptionsOf(parsed), cancellationToken)
                     .ConfigureAwait(false);
+                var expiries = new ExpiryReader(work.Client, name, work.Timeout, surroundings.Time);
                 await foreach (var entry in entries.ConfigureAwait(false))
                 {
                     if (!Utf8.IsValid(entry.Key.Span) || !Utf8.IsValid(entry.Value.Span))
@@ -74,9 +75,11 @@ internal static class ExportCommand
                     }
 
                     var (key, value) = (Encoding.UTF8.GetString(entry.Key.Span), Encoding.UTF8.GetString(entry.Value.Span));
+                    var end = await expiries.ReadAsync(entry, cancellationToken).ConfigureAwait(false);
+                    var expires = end is null ? "" : ExpiryColumn.Format(end.Value);
                     if (csv is not null)
                     {
-                        WriteRecord(csv, key, value);
+                        WriteRecord(csv, key, value, expires);
                     }
                     else
                     {
@@ -84,6 +87,10 @@ internal static class ExportCommand
                         {
                             json.WriteString("key", key);
                             json.WriteString("value", value);
+                            if (end is not null)
+                            {
+                                json.WriteString(ExpiryColumn.Name, expires);
+                            }
                         });
                     }
                 }
@@ -102,10 +109,11 @@ internal static class ExportCommand
         });
     }
 
-    private static void WriteRecord(CsvWriter csv, string key, string value)
+    private static void WriteRecord(CsvWriter csv, string key, string value, string expires)
     {
         csv.WriteField(SpreadsheetText.Protect(key));
         csv.WriteField(SpreadsheetText.Protect(value));
+        csv.WriteField(expires);
         csv.EndRecord();
     }
 

@@ -12,8 +12,8 @@ internal static class LoadCommand
     private static readonly TimeSpan ProgressPeriod = TimeSpan.FromMilliseconds(250);
 
     private const string Description = """
-        Import the rows of a CSV or JSON file. The key is the content of the key column, and the value is the whole row as JSON. If
-        several rows have the same key, the last one wins. It is safe to load the same file again.
+        Import the rows of a CSV or JSON file. The key is the content of the key column, and the value is the whole row as JSON. A row is
+        invalid if a later, different row has the same key. It is safe to load the same file again.
         """;
 
     public static Command Create(Surroundings surroundings)
@@ -32,14 +32,15 @@ internal static class LoadCommand
         };
         var value = new Option<string?>("--value")
         {
-            Description = "The column that contains the value, as in files written by 'multidc export'. Default: the whole row, as JSON.",
+            Description = "The column that contains the value, as in files written by 'multidc export', whose keys then keep their times "
+                + "to live. Default: the whole row, as JSON.",
             HelpName = "column",
         };
         var writing = new RowFileArguments();
         var onBadLine = new Option<string>("--on-bad-line")
         {
             Description = "How to handle invalid lines. 'stop' checks the whole file first and loads nothing if any line is invalid. "
-                + "'skip' reports the invalid lines and loads the rest.",
+                + "'skip' reports the invalid lines and loads the rest, so the last row of each key wins.",
             HelpName = "stop|skip",
             DefaultValueFactory = static _ => "stop",
         };
@@ -71,9 +72,10 @@ internal static class LoadCommand
             var rows = new RowFile(parsed.GetRequiredValue(file), options, surroundings.In);
             var progress = new LoadProgress(surroundings, ProgressPeriod) { IsLogged = true };
             var interrupted = new CancellationTokenSource();
-            var mayBeResumed = !parsed.GetValue(dryRun) && (!rows.IsPipe || parsed.GetValue(resume));
-            var digest = stopOnBadLine || mayBeResumed ? Check(rows, stopOnBadLine, progress) : null;
-            var lines = stopOnBadLine ? rows.ReadLines() : WithUsableBeginning(rows, surroundings.Error, interrupted.Token);
+            var conflicts = new KeyConflicts();
+            var digest = stopOnBadLine || !rows.IsPipe || parsed.GetValue(resume) ? Check(rows, conflicts, stopOnBadLine, progress) : null;
+            var read = stopOnBadLine ? rows.ReadLines() : WithUsableBeginning(rows, surroundings.Error, interrupted.Token);
+            var lines = digest is null ? conflicts.Observe(read) : conflicts.Mark(read);
             if (rows.Reading is { } reading)
             {
                 surroundings.Error.WriteLine(reading);
@@ -82,12 +84,19 @@ internal static class LoadCommand
             if (parsed.GetValue(dryRun))
             {
                 Print(lines, rows, surroundings, parsed.GetValue<bool>("--json"));
+                if (digest is null)
+                {
+                    ReportReplaced(rows, conflicts, progress);
+                }
+
+                conflicts.Dispose();
                 return null;
             }
 
             return async (work, cancellationToken) =>
             {
                 using var file = rows;
+                using var hashes = conflicts;
                 await using var interrupting = cancellationToken.Register(interrupted.Cancel).ConfigureAwait(false);
                 var topology = connecting.TopologyOf(parsed);
                 var loader = new RowLoader(work, parsed.GetRequiredValue(keyspace), surroundings, progress)
@@ -99,6 +108,13 @@ internal static class LoadCommand
                 };
                 var summary = await loader.LoadAsync(lines, rows.Describe, cancellationToken).ConfigureAwait(false);
                 progress.End();
+                if (digest is null && summary.FirstFailure is null && !cancellationToken.IsCancellationRequested
+                    && ReportReplaced(rows, conflicts, progress) is > 0 and var replaced)
+                {
+                    var loaded = Math.Max(0, summary.Loaded - replaced);
+                    summary = summary with { Loaded = loaded, Skipped = summary.Skipped + replaced, SkippedLines = null };
+                }
+
                 var exitCode = Conclude(work.Results, rows, summary, stopOnBadLine, surroundings.Error, cancellationToken);
                 if (summary.CheckpointRows > 0)
                 {
@@ -110,34 +126,71 @@ internal static class LoadCommand
         });
     }
 
-    /// <summary>Reads the whole file, and ends the command if a line is bad and may not be.</summary>
-    private static RowDigest Check(RowFile file, bool stopOnBadLine, LoadProgress progress)
+    /// <summary>Reads the whole file, and ends the command if a line is bad and may not be. Returns the rows to load.</summary>
+    private static RowDigest Check(RowFile file, KeyConflicts conflicts, bool stopOnBadLine, LoadProgress progress)
     {
-        var (rows, problems, endsFile) = (new RowDigest(), 0L, false);
-        foreach (var line in file.ReadLines(isReadAgain: true))
+        var found = Examine(conflicts.Observe(file.ReadLines(isReadAgain: true)), progress);
+        conflicts.Complete();
+        if (conflicts.Count > 0)
         {
-            if (line is not RowProblem problem)
+            var again = new CheckedRows(found.Rows);
+            found = Examine(conflicts.Mark(again.Read(file.ReadLines(isReadAgain: true))), progress);
+            if (again.HasChanged)
             {
-                rows.Add((Row)line);
-                progress.Show(rows.Rows, null, "checked");
-                continue;
-            }
-
-            endsFile |= problem.EndsFile;
-            if (stopOnBadLine && ++problems <= MaxProblemsTold)
-            {
-                progress.Notice(file.Describe(problem));
+                throw new CommandException(ExitCode.BadInputFile, $"nothing was loaded: {file.Name} has changed while it was checked");
             }
         }
 
         progress.End();
-        return problems == 0
-            ? rows
-            : throw new CommandException(
-                ExitCode.BadInputFile,
-                $"nothing was loaded: {file.Name} has {Counted.Of(problems, "bad line")}, "
-                    + (problems > MaxProblemsTold ? $"of which the first {MaxProblemsTold} are shown above" : "shown above")
-                    + (endsFile ? "" : "; --on-bad-line skip loads the others"));
+        if (!stopOnBadLine || found.Problems == 0)
+        {
+            return found.Rows;
+        }
+
+        foreach (var problem in found.FirstProblems.OrderBy(static one => one.LineNumber))
+        {
+            progress.Notice(file.Describe(problem));
+        }
+
+        throw new CommandException(
+            ExitCode.BadInputFile,
+            $"nothing was loaded: {file.Name} has {Counted.Of(found.Problems, "bad line")}, "
+                + (found.Problems > MaxProblemsTold ? $"of which the first {MaxProblemsTold} are shown above" : "shown above")
+                + (found.EndsEarly ? "" : "; --on-bad-line skip loads the others"));
+    }
+
+    private static Findings Examine(IEnumerable<RowLine> lines, LoadProgress progress)
+    {
+        var found = new Findings();
+        foreach (var line in lines)
+        {
+            if (line is not RowProblem problem)
+            {
+                found.Rows.Add((Row)line);
+                progress.Show(found.Rows.Rows, null, "checked");
+                continue;
+            }
+
+            found.EndsEarly |= problem.EndsFile;
+            if (++found.Problems <= MaxProblemsTold)
+            {
+                found.FirstProblems.Add(problem);
+            }
+        }
+
+        return found;
+    }
+
+    /// <summary>The rows of a pipe are written as they arrive, so only its end shows which ones were replaced.</summary>
+    private static long ReportReplaced(RowFile file, KeyConflicts conflicts, LoadProgress progress)
+    {
+        conflicts.Complete();
+        foreach (var problem in conflicts.Problems)
+        {
+            progress.Notice(file.Describe(problem));
+        }
+
+        return conflicts.Count;
     }
 
     /// <summary>Even when bad lines are passed over, a file without a usable header is told before anything is connected.</summary>
@@ -187,11 +240,16 @@ internal static class LoadCommand
                     writer.WriteNumber("line", row.LineNumber);
                     writer.WriteString("key", row.Key);
                     writer.WriteString("value", row.ValueJson);
+                    if (row.Expires is { } expires)
+                    {
+                        writer.WriteString("expires", expires);
+                    }
                 });
             }
             else
             {
-                surroundings.Out.WriteLine($"{Shown.Of(row.KeyBytes)}\t{Shown.Of(row.ValueBytes)}");
+                var expiry = row.Expires is { } expires ? $"\texpires {ExpiryColumn.Format(expires)}" : "";
+                surroundings.Out.WriteLine($"{Shown.Of(row.KeyBytes)}\t{Shown.Of(row.ValueBytes)}{expiry}");
             }
         }
     }
@@ -227,5 +285,16 @@ internal static class LoadCommand
         }
 
         return summary.EndedBy is not null || (stopOnBadLine && summary.Skipped > 0) ? ExitCode.BadInputFile : ExitCode.Done;
+    }
+
+    private sealed class Findings
+    {
+        public RowDigest Rows { get; } = new();
+
+        public List<RowProblem> FirstProblems { get; } = [];
+
+        public long Problems { get; set; }
+
+        public bool EndsEarly { get; set; }
     }
 }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
 using CsvHelper;
@@ -19,6 +20,7 @@ internal static class CsvRowReader
         var buffer = new ArrayBufferWriter<byte>();
         using var json = new Utf8JsonWriter(buffer, RowRules.Writing);
         var valueIndex = options.ValueColumn is { } wanted ? ValueColumn.Find(header.Columns, wanted) : -1;
+        var expiryIndex = ValueColumn.Find(header.Columns, ExpiryColumn.Name);
         while (true)
         {
             var (more, tooLong) = ReadNext(csv);
@@ -45,7 +47,7 @@ internal static class CsvRowReader
             {
                 yield return FindProblem(csv, header) ?? (options.ValueColumn is not { } column ? WholeRow(csv, header, json, buffer)
                     : valueIndex < 0 ? ValueColumn.Missing(csv.LineNumber, header.Columns, column)
-                    : OneColumn(csv, header, valueIndex));
+                    : OneColumn(csv, header, valueIndex, expiryIndex));
             }
         }
     }
@@ -112,9 +114,13 @@ internal static class CsvRowReader
         return filled == columns.Count ? null : new(csv.LineNumber, $"has {Counted.Of(filled, "column")}; the header has {columns.Count}");
     }
 
-    private static RowLine OneColumn(CsvReader csv, CsvHeader header, int valueIndex) => RowRules.Make(
-        csv.LineNumber, header.Columns[header.KeyIndex], SpreadsheetText.Unprotect(csv.GetSpan(header.KeyIndex)).ToArray(),
-        SpreadsheetText.Unprotect(csv.GetSpan(valueIndex)));
+    private static RowLine OneColumn(CsvReader csv, CsvHeader header, int valueIndex, int expiryIndex)
+    {
+        var row = RowRules.Make(
+            csv.LineNumber, header.Columns[header.KeyIndex], SpreadsheetText.Unprotect(csv.GetSpan(header.KeyIndex)).ToArray(),
+            SpreadsheetText.Unprotect(csv.GetSpan(valueIndex)));
+        return expiryIndex < 0 ? row : ExpiryColumn.Apply(row, Encoding.UTF8.GetString(csv.GetSpan(expiryIndex)));
+    }
 
     private static RowLine WholeRow(CsvReader csv, CsvHeader header, Utf8JsonWriter json, ArrayBufferWriter<byte> buffer)
     {

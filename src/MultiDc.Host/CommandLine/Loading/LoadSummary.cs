@@ -12,6 +12,9 @@ internal sealed record LoadSummary
     /// <summary>Rows that <c>--resume</c> would leave out now.</summary>
     public long CheckpointRows { get; init; }
 
+    /// <summary>Rows that were left out, because their time to live had ended.</summary>
+    public long Expired { get; init; }
+
     /// <summary>Lines that were no rows.</summary>
     public required long Skipped { get; init; }
 

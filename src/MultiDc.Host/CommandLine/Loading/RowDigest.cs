@@ -28,6 +28,11 @@ internal sealed class RowDigest
         hash.Append(MemoryMarshal.AsBytes<int>([row.KeyBytes.Length, row.ValueBytes.Length]));
         hash.Append(row.KeyBytes);
         hash.Append(row.ValueBytes);
+        if (row.Expires is { } expires)
+        {
+            hash.Append(BitConverter.GetBytes(expires.UtcTicks));
+        }
+
         bytesInBlock += row.KeyBytes.Length + row.ValueBytes.Length;
         IsAtEndOfBlock = Rows % BlockRows == 0 || bytesInBlock >= BlockBytes;
         if (IsAtEndOfBlock)

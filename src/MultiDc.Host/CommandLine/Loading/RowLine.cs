@@ -20,11 +20,15 @@ internal sealed record Row(long LineNumber, byte[] KeyBytes, byte[] ValueBytes) 
     {
     }
 
+    /// <summary>Null if the key never expires.</summary>
+    public DateTimeOffset? Expires { get; init; }
+
     public string Key => Encoding.UTF8.GetString(KeyBytes);
 
     public string ValueJson => Encoding.UTF8.GetString(ValueBytes);
 
-    public bool Equals(Row? other) => other is not null && (LineNumber, Key, ValueJson) == (other.LineNumber, other.Key, other.ValueJson);
+    public bool Equals(Row? other) =>
+        other is not null && (LineNumber, Key, ValueJson, Expires) == (other.LineNumber, other.Key, other.ValueJson, other.Expires);
 
     public override int GetHashCode() => LineNumber.GetHashCode();
 }

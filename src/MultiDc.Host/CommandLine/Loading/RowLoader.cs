@@ -63,6 +63,7 @@ internal sealed class RowLoader(ClientWork work, string keyspace, Surroundings s
         using var timer = new PeriodicTimer(CheckpointPeriod, surroundings.Time);
         var reporting = ReportAsync();
         var (rows, skipped, skippedLines) = (0L, 0L, new LineNumbers());
+        var expired = 0L;
         RowProblem? endedBy = null;
         var checkedRows = Digest is null ? null : new CheckedRows(Digest);
         try
@@ -77,7 +78,7 @@ internal sealed class RowLoader(ClientWork work, string keyspace, Surroundings s
         }
 
         var (loaded, rejected, unknown) = writer.Counts;
-        if (before + loaded < rows)
+        if (before + loaded + expired < rows)
         {
             checkpoint?.Save(before + writer.WrittenWithoutGap);
         }
@@ -90,12 +91,13 @@ internal sealed class RowLoader(ClientWork work, string keyspace, Surroundings s
         {
             Loaded = loaded,
             LoadedBefore = before,
+            Expired = expired,
             CheckpointRows = checkpoint?.Rows ?? 0,
             Skipped = skipped,
             SkippedLines = skipped > 0 ? skippedLines : null,
             Rejected = rejected,
             Unknown = unknown,
-            NotTried = Math.Max(0, (Digest?.Rows ?? rows) - before - loaded - rejected - unknown),
+            NotTried = Math.Max(0, (Digest?.Rows ?? rows) - before - loaded - expired - rejected - unknown),
             Elapsed = surroundings.Time.GetElapsedTime(startedAt),
             FirstFailure = writer.Failure,
             EndedBy = endedBy,
@@ -118,9 +120,7 @@ internal sealed class RowLoader(ClientWork work, string keyspace, Surroundings s
                         continue;
                     }
 
-                    var goesOn = ++rows <= before
-                        ? !cancellationToken.IsCancellationRequested
-                        : await writer.AddAsync(new(new PutOperation(row.KeyBytes, row.ValueBytes), row.LineNumber)).ConfigureAwait(false);
+                    var goesOn = ++rows <= before ? !cancellationToken.IsCancellationRequested : await AddAsync(row).ConfigureAwait(false);
 
                     // Without a digest, only reading on tells how many rows are not tried.
                     if (!goesOn && Digest is not null)
@@ -136,6 +136,19 @@ internal sealed class RowLoader(ClientWork work, string keyspace, Surroundings s
             }
         }
 
+        // A checkpoint does not count the expired rows, so a resumed load can repeat as many rows, but never misses one.
+        ValueTask<bool> AddAsync(Row row)
+        {
+            var left = row.Expires - surroundings.Time.GetUtcNow();
+            if (left <= TimeSpan.Zero)
+            {
+                expired++;
+                return new(!cancellationToken.IsCancellationRequested);
+            }
+
+            return writer.AddAsync(new(PutOf(row, left), row.LineNumber));
+        }
+
         async Task ReportAsync()
         {
             while (await timer.WaitForNextTickAsync(CancellationToken.None).ConfigureAwait(false))
@@ -144,6 +157,17 @@ internal sealed class RowLoader(ClientWork work, string keyspace, Surroundings s
                 progress.Show(before + writer.Counts.Written, Digest?.Rows, "loaded");
             }
         }
+    }
+
+    private static WriteOperation PutOf(Row row, TimeSpan? left)
+    {
+        if (left is not { } life)
+        {
+            return new PutOperation(row.KeyBytes, row.ValueBytes);
+        }
+
+        var ticks = Math.Clamp(life.Ticks, TimeToLive.MinLength.Ticks, TimeToLive.MaxLength.Ticks);
+        return new ExpiringPutOperation(row.KeyBytes, row.ValueBytes, new(TimeSpan.FromTicks(ticks)));
     }
 
     private async Task<long> FindStartAsync(LoadCheckpoint? checkpoint, CancellationToken cancellationToken)

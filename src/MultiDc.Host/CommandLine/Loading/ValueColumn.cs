@@ -34,7 +34,9 @@ internal static class ValueColumn
             value = json.RootElement.GetProperty(names[index]);
         }
 
-        var text = value.ValueKind == JsonValueKind.String ? value.GetString()! : value.GetRawText();
-        return row with { ValueBytes = Encoding.UTF8.GetBytes(text) };
+        var expires = json.RootElement.TryGetProperty(ExpiryColumn.Name, out var time) && time.ValueKind != JsonValueKind.Null;
+        return ExpiryColumn.Apply(row with { ValueBytes = Encoding.UTF8.GetBytes(TextOf(value)) }, expires ? TextOf(time) : "");
     }
+
+    private static string TextOf(JsonElement value) => value.ValueKind == JsonValueKind.String ? value.GetString()! : value.GetRawText();
 }

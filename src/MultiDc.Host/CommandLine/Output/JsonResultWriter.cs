@@ -395,6 +395,11 @@ internal sealed class JsonResultWriter(TextWriter output) : IResultWriter
         {
             json.WriteNumber("loadedBefore", summary.LoadedBefore);
         }
+
+        if (summary.Expired > 0)
+        {
+            json.WriteNumber("expired", summary.Expired);
+        }
     });
 
     private void Line(Action<Utf8JsonWriter> write) => JsonLine.Write(output, write);

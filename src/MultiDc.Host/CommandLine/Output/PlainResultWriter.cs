@@ -441,6 +441,7 @@ internal sealed class PlainResultWriter(TextWriter output, TextWriter error, boo
         }
 
         AddUnlessZero(summary.LoadedBefore, "loaded before");
+        AddUnlessZero(summary.Expired, "expired");
         AddUnlessZero(summary.Rejected, "rejected");
         AddUnlessZero(summary.Unknown, "unknown");
         AddUnlessZero(summary.NotTried, "not tried");

@@ -28,12 +28,13 @@ internal static class DemoDataSet
 
         var reading = (options.Written ?? new() { KeyColumn = keyColumn }) with { KeyColumn = keyColumn };
         var content = RowFile.Read(path, reading, Console.OpenStandardInput(), MaxRows);
-        if (content.Problems.Count > 0)
+        RowProblem[] problems = [.. content.Problems.Concat(KeyConflicts.Find(content.Rows)).OrderBy(static one => one.LineNumber)];
+        if (problems.Length > 0)
         {
             throw new CommandException(
                 ExitCode.BadInputFile,
-                $"{path} has {Counted.Of(content.Problems.Count, "bad line")}, so nothing is loaded: "
-                + string.Join("; ", content.Problems.Take(ProblemsShown).Select(static p => $"line {p.LineNumber} {p.Reason}")));
+                $"{path} has {Counted.Of(problems.Length, "bad line")}, so nothing is loaded: "
+                + string.Join("; ", problems.Take(ProblemsShown).Select(static p => $"line {p.LineNumber} {p.Reason}")));
         }
 
         if (content.Reading is { } unusual)
@@ -41,8 +42,8 @@ internal static class DemoDataSet
             Console.Error.WriteLine(unusual);
         }
 
-        // If several rows have the same key, the last one counts, as if they were written one after the other.
-        var rows = content.Rows.GroupBy(static row => row.Key, static row => row.ValueJson).Select(static g => KeyValuePair.Create(g.Key, g.Last())).ToArray();
+        var rows = content.Rows.DistinctBy(static row => row.Key).Select(static row => KeyValuePair.Create(row.Key, row.ValueJson))
+            .ToArray();
         return rows.Length > 0 ? rows : throw new CommandException(ExitCode.BadInputFile, $"{path} has no rows");
     }
 
