@@ -171,6 +171,16 @@ public abstract class DelegatingMultiDcClient : IMultiDcClient, IBindableClient
         Inner.DropKeyspaceAsync(keyspace, cancellationToken);
 
     /// <inheritdoc/>
+    public virtual Task<WriteResult> RestoreKeyspaceAsync(
+        string keyspace, RingVersion? droppedIn = null, CancellationToken cancellationToken = default) =>
+        Inner.RestoreKeyspaceAsync(keyspace, droppedIn, cancellationToken);
+
+    /// <inheritdoc/>
+    public virtual Task<WriteResult> EraseKeyspaceAsync(
+        string keyspace, RingVersion? droppedIn = null, CancellationToken cancellationToken = default) =>
+        Inner.EraseKeyspaceAsync(keyspace, droppedIn, cancellationToken);
+
+    /// <inheritdoc/>
     public virtual Task<IReadOnlyList<KeyspaceDescriptor>?> ListKeyspacesAsync(CancellationToken cancellationToken = default) =>
         Inner.ListKeyspacesAsync(cancellationToken);
 

@@ -378,11 +378,14 @@ public interface IMultiDcClient
     /// <returns><see cref="Applied"/>, <see cref="Rejected"/> with the reason, or <see cref="Unknown"/>.</returns>
     Task<WriteResult> AlterKeyspaceAsync(string keyspace, KeyspaceChange change, CancellationToken cancellationToken = default);
 
-    /// <summary>Permanently deletes a keyspace with all its keys. This cannot be undone.</summary>
+    /// <summary>
+    /// Drops a keyspace with all its keys. <see cref="RestoreKeyspaceAsync"/> can undo this for <see cref="DroppedKeyspace.Hours"/> hours,
+    /// unless you call <see cref="EraseKeyspaceAsync"/>.
+    /// </summary>
     /// <remarks>
     /// After <see cref="Applied"/>, writes, linearizable reads and session reads return <see cref="RejectionReason.UnknownKeyspace"/>, and
     /// watches end. A datacenter that is cut off may serve <see cref="ReadLevel.Local"/> reads, bounded reads and watches until it learns
-    /// of the drop. All silos erase the data; those that are down do it when they return. The name can be reused at once. The new keyspace
+    /// of the drop. The data uses disk space until it is erased. The name can be reused at once. The new keyspace
     /// is empty, and does not accept tokens of the old one. The operation is linearizable: if several callers drop or alter a keyspace,
     /// each finds it either existing or dropped.
     /// </remarks>
@@ -396,6 +399,38 @@ public interface IMultiDcClient
     /// <see cref="Unknown"/> also if the keyspace is dropped, but not all its shards have confirmed that yet.
     /// </returns>
     Task<WriteResult> DropKeyspaceAsync(string keyspace, CancellationToken cancellationToken = default);
+
+    /// <summary>Brings a dropped keyspace back, with all its keys and settings.</summary>
+    /// <param name="keyspace">The name of the keyspace.</param>
+    /// <param name="droppedIn">
+    /// The <see cref="DroppedKeyspace.DroppedIn"/> of one of the <see cref="RingSnapshot.DroppedKeyspaces"/>. Null if only one
+    /// has this name.
+    /// </param>
+    /// <param name="cancellationToken">
+    /// Cancels the call, which then throws <see cref="OperationCanceledException"/>. The outcome is unknown.
+    /// </param>
+    /// <returns>
+    /// <see cref="Applied"/> or <see cref="Unknown"/>. <see cref="Rejected"/> with <see cref="RejectionReason.UnknownKeyspace"/> if no such
+    /// dropped keyspace is kept, or with <see cref="RejectionReason.PreconditionFailed"/> if several are, or if the name is in use.
+    /// </returns>
+    Task<WriteResult> RestoreKeyspaceAsync(string keyspace, RingVersion? droppedIn = null, CancellationToken cancellationToken = default) =>
+        Task.FromResult<WriteResult>(new Rejected(RejectionReason.InvalidArgument, $"{GetType().Name} cannot restore keyspaces"));
+
+    /// <summary>Permanently erases a dropped keyspace, which frees its disk space. A keyspace that is in use is never affected.</summary>
+    /// <param name="keyspace">The name of the keyspace.</param>
+    /// <param name="droppedIn">
+    /// The <see cref="DroppedKeyspace.DroppedIn"/> of one of the <see cref="RingSnapshot.DroppedKeyspaces"/>. Null if only one
+    /// has this name.
+    /// </param>
+    /// <param name="cancellationToken">
+    /// Cancels the call, which then throws <see cref="OperationCanceledException"/>. The outcome is unknown.
+    /// </param>
+    /// <returns>
+    /// <see cref="Applied"/> or <see cref="Unknown"/>. <see cref="Rejected"/> with <see cref="RejectionReason.UnknownKeyspace"/> if no such
+    /// dropped keyspace is kept, or with <see cref="RejectionReason.PreconditionFailed"/> if several are.
+    /// </returns>
+    Task<WriteResult> EraseKeyspaceAsync(string keyspace, RingVersion? droppedIn = null, CancellationToken cancellationToken = default) =>
+        Task.FromResult<WriteResult>(new Rejected(RejectionReason.InvalidArgument, $"{GetType().Name} cannot erase keyspaces"));
 
     /// <summary>
     /// Returns all keyspaces, sorted by name, from the newest ring that a datacenter returns. Null if none has one within the default time

@@ -19,13 +19,13 @@ internal sealed partial class MultiDcClient
 
         // Silos choose the default datacenters, because only they know the witnesses and see a replacement at once.
         var wanted = keyspace.Datacenters.IsDefault ? keyspace with { Datacenters = [] } : keyspace;
-        return await ChangeRingAsync(grain => grain.DefineKeyspaceAsync(wanted), cancellationToken).ConfigureAwait(false);
+        return await ChangeRingAsync<IRingGrain>(grain => grain.DefineKeyspaceAsync(wanted), cancellationToken).ConfigureAwait(false);
     }
 
     public Task<WriteResult> AlterKeyspaceAsync(string keyspace, KeyspaceChange change, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(change);
-        return ChangeRingAsync(grain => grain.AlterKeyspaceAsync(keyspace, change), cancellationToken);
+        return ChangeRingAsync<IRingGrain>(grain => grain.AlterKeyspaceAsync(keyspace, change), cancellationToken);
     }
 
     public async Task<WriteResult> DropKeyspaceAsync(string keyspace, CancellationToken cancellationToken)
@@ -39,19 +39,35 @@ internal sealed partial class MultiDcClient
         // Drop only the keyspace that the caller knows, not one that is created under its name meanwhile. If a datacenter lags behind, the
         // incarnation is not known. Then the drop must not be repeated.
         var meant = known.TryGetKeyspace(keyspace, out var found) ? found.Incarnation : (ulong?)null;
-        return await ChangeRingAsync(grain => grain.DropKeyspaceAsync(keyspace, meant), cancellationToken, mayRepeat: meant is not null).ConfigureAwait(false);
+        return await ChangeRingAsync<IOperatorGrain>(
+            grain => grain.DropKeyspaceAsync(keyspace, meant), cancellationToken, mayRepeat: meant is not null).ConfigureAwait(false);
     }
+
+    public Task<WriteResult> RestoreKeyspaceAsync(string keyspace, RingVersion? droppedIn, CancellationToken cancellationToken) =>
+        ChangeDroppedAsync(grain => grain.RestoreKeyspaceAsync(keyspace, droppedIn?.Value), droppedIn, cancellationToken);
+
+    public Task<WriteResult> EraseKeyspaceAsync(string keyspace, RingVersion? droppedIn, CancellationToken cancellationToken) =>
+        ChangeDroppedAsync(grain => grain.EraseKeyspaceAsync(keyspace, droppedIn?.Value), droppedIn, cancellationToken);
 
     public async Task<IReadOnlyList<KeyspaceDescriptor>?> ListKeyspacesAsync(CancellationToken cancellationToken) =>
         (await ring.GetAsync(options.DefaultTimeout, cancellationToken).ConfigureAwait(false)).Ring?.Keyspaces;
 
+    // Without a number, a repeated request could mean another keyspace that was dropped under this name meanwhile.
+    private Task<WriteResult> ChangeDroppedAsync(
+        Func<IOperatorGrain, Task<OperatorReply>> change, RingVersion? droppedIn, CancellationToken cancellationToken) =>
+        ChangeRingAsync<IOperatorGrain>(
+            async grain => (await change(grain).ConfigureAwait(false)).Failure ?? new Applied(default), cancellationToken,
+            mayRepeat: droppedIn is not null);
+
     // Waits until a datacenter is connected and the ring's shard has a leader, as a write does.
-    private Task<WriteResult> ChangeRingAsync(
-        Func<IRingGrain, Task<WriteResult>> change, CancellationToken cancellationToken, bool mayRepeat = true) =>
+    private Task<WriteResult> ChangeRingAsync<TGrain>(
+        Func<TGrain, Task<WriteResult>> change, CancellationToken cancellationToken, bool mayRepeat = true)
+        where TGrain : class, IGrainWithStringKey =>
         Disposal.OrEndedAsync(stop => ChangeRingUntilAsync(change, mayRepeat, stop), router.Ended, cancellationToken);
 
-    private async Task<WriteResult> ChangeRingUntilAsync(
-        Func<IRingGrain, Task<WriteResult>> change, bool mayRepeat, CancellationToken cancellationToken)
+    private async Task<WriteResult> ChangeRingUntilAsync<TGrain>(
+        Func<TGrain, Task<WriteResult>> change, bool mayRepeat, CancellationToken cancellationToken)
+        where TGrain : class, IGrainWithStringKey
     {
         var deadline = new Deadline(time, options.DefaultTimeout);
         var backoff = new Backoff(ChangePause, LongestChangePause);
@@ -75,8 +91,9 @@ internal sealed partial class MultiDcClient
     }
 
     // Nearly all these changes can be repeated safely. So after an unknown outcome, try another datacenter.
-    private async Task<WriteResult> TryChangeRingAsync(
-        Func<IRingGrain, Task<WriteResult>> change, bool mayRepeat, CancellationToken cancellationToken)
+    private async Task<WriteResult> TryChangeRingAsync<TGrain>(
+        Func<TGrain, Task<WriteResult>> change, bool mayRepeat, CancellationToken cancellationToken)
+        where TGrain : class, IGrainWithStringKey
     {
         WriteResult last = new Rejected(RejectionReason.Unavailable, "no datacenter is connected");
         Unknown? mayHaveHappened = null;
@@ -87,7 +104,7 @@ internal sealed partial class MultiDcClient
         {
             // A call to a datacenter that is down would only turn the refusal of another one into an unknown outcome.
             if (links.TryGetLink(datacenter, out var link) && (link.IsUp || !wasAsked)
-                && link.TryGetGrain<IRingGrain>(datacenter.Value, out var grain))
+                && link.TryGetGrain<TGrain>(datacenter.Value, out var grain))
             {
                 var askedAt = time.GetTimestamp();
                 wasAsked = true;

@@ -44,6 +44,7 @@ public sealed class DelegatingClientTests
         var type when type == typeof(ReadLevel) => ReadLevel.Local,
         var type when type == typeof(LeaseId) => new LeaseId(5),
         var type when type == typeof(Revision) => new Revision(5),
+        var type when type == typeof(Ring.RingVersion) => new Ring.RingVersion(5),
         var type when type == typeof(WatchStart) => WatchStart.After(new Revision(5)),
         var type when type == typeof(WatchFilter) => WatchFilter.Key("key"u8.ToArray()),
         var type when type == typeof(WriteOperation) => new DeleteOperation("key"u8.ToArray()),

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
 using MultiDc.Grains;
 using MultiDc.Ring;
 using MultiDc.Routing.Links;
@@ -133,6 +134,13 @@ internal sealed class FakeDatacenters : IDatacenterLinks
                 return true;
             }
 
+            if (typeof(TGrain) == typeof(IOperatorGrain) && !world.NotConnected.Contains(datacenter))
+            {
+                grain = DispatchProxy.Create<TGrain, FakeOperator>();
+                ((FakeOperator)(object)grain).Drop = (keyspace, incarnation) => world.DropKeyspace(datacenter, keyspace, incarnation);
+                return true;
+            }
+
             grain = world.NotConnected.Contains(datacenter) ? null
                 : typeof(TGrain) == typeof(IReplicaGrain) ? (TGrain)(object)new FakeReplica(world, key)
                 : (TGrain)(object)new FakeRing(world, datacenter);
@@ -257,6 +265,17 @@ internal sealed class FakeDatacenters : IDatacenterLinks
 
         public Task<WriteResult> AlterKeyspaceAsync(string keyspace, KeyspaceChange change) => world.AlterKeyspace(datacenter, keyspace, change);
 
-        public Task<WriteResult> DropKeyspaceAsync(string keyspace, ulong? incarnation) => world.DropKeyspace(datacenter, keyspace, incarnation);
+        public Task<WriteResult> DropKeyspaceAsync(string keyspace, ulong? incarnation) => throw new NotSupportedException();
+    }
+
+    /// <summary>The client asks the operator's grain only to drop a keyspace.</summary>
+    internal class FakeOperator : DispatchProxy
+    {
+        public Func<string, ulong?, Task<WriteResult>>? Drop { get; set; }
+
+        protected override object Invoke(MethodInfo? targetMethod, object?[]? args) =>
+            targetMethod!.Name == nameof(IOperatorGrain.DropKeyspaceAsync)
+                ? Drop!((string)args![0]!, (ulong?)args[1])
+                : throw new NotSupportedException();
     }
 }

@@ -88,6 +88,25 @@ internal static class Conversation
         Assert.IsType<Applied>(await client.CreateKeyspaceAsync("orders", 1));
         var after = Assert.IsType<Applied>(await client.CompareAndSetAsync("orders", "k", null, "new"));
         Assert.True(after.Revision.Value > before.Revision.Value, "revisions never go back");
+
+        // Both keyspaces can be restored, one at a time. Erasing is a separate step.
+        Is(RejectionReason.PreconditionFailed, await client.RestoreKeyspaceAsync("orders"));
+        Assert.IsNotType<Rejected>(await client.DropKeyspaceAsync("orders"));
+        Is(RejectionReason.PreconditionFailed, await client.EraseKeyspaceAsync("orders"));
+        var second = (await client.GetRingAsync())!.DroppedKeyspaces.Last(static one => one.Keyspace.Name == "orders");
+        Assert.IsType<Applied>(await client.EraseKeyspaceAsync("orders", second.DroppedIn));
+        Assert.IsType<Applied>(await client.RestoreKeyspaceAsync("orders"));
+        Is(RejectionReason.UnknownKeyspace, await client.EraseKeyspaceAsync("orders"));
+
+        // Each silo refuses the keyspace until it has learned of the restore.
+        var read = await client.GetAsync("orders", "k");
+        for (var attempt = 1; read is ReadRejected && attempt < 600; attempt++)
+        {
+            await Task.Delay(100);
+            read = await client.GetAsync("orders", "k");
+        }
+
+        Assert.Equal("long", Assert.IsType<ReadServed>(read).Entry!.ValueText());
     }
 
     private static void Is(RejectionReason reason, WriteResult result) => Assert.Equal(reason, Assert.IsType<Rejected>(result).Reason);

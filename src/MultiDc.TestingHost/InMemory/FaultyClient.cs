@@ -145,6 +145,12 @@ internal class FaultyClient(MultiDcClient real, ClientFaults faults) : Delegatin
     public override Task<WriteResult> DropKeyspaceAsync(string keyspace, CancellationToken cancellationToken) =>
         ChangeRingAsync(() => Inner.DropKeyspaceAsync(keyspace, cancellationToken));
 
+    public override Task<WriteResult> RestoreKeyspaceAsync(string keyspace, RingVersion? droppedIn, CancellationToken cancellationToken) =>
+        ChangeRingAsync(() => Inner.RestoreKeyspaceAsync(keyspace, droppedIn, cancellationToken));
+
+    public override Task<WriteResult> EraseKeyspaceAsync(string keyspace, RingVersion? droppedIn, CancellationToken cancellationToken) =>
+        ChangeRingAsync(() => Inner.EraseKeyspaceAsync(keyspace, droppedIn, cancellationToken));
+
     public override Task<IReadOnlyList<KeyspaceDescriptor>?> ListKeyspacesAsync(CancellationToken cancellationToken) =>
         faults.IsUnavailable ? Task.FromResult<IReadOnlyList<KeyspaceDescriptor>?>(null) : Inner.ListKeyspacesAsync(cancellationToken);
 

@@ -48,7 +48,7 @@ internal sealed class MemoryShard : IDisposable
     /// <summary>The revision after which the log began.</summary>
     public Revision First { get; }
 
-    public ChangeHistory History { get; } = new();
+    public ChangeHistory History { get; private set; } = new();
 
     /// <summary>The bytes of all keys and values.</summary>
     public long Bytes => Run(() => machine.SizeChange.Bytes);
@@ -104,6 +104,17 @@ internal sealed class MemoryShard : IDisposable
         var status = ShardClock.Describe(lease, ClockMilliseconds) ?? ResultOf(KeyLeases.ReadAsync(state, lease, leases, time));
         return new LeaseReply(status, null) { Revision = new(state.Applied.Value) };
     });
+
+    /// <summary>For a drop. If the keyspace is restored, the shard has its keys but no recent changes.</summary>
+    public void EndWatches()
+    {
+        lock (gate)
+        {
+            History.Close();
+            History = new();
+            History.BeginAt(state.Applied);
+        }
+    }
 
     public void Dispose()
     {

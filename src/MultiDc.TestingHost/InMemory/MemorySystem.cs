@@ -14,6 +14,9 @@ internal sealed class MemorySystem : IDatacenterLinks, IRingGrain, ISystemGrain,
 {
     private const string DefaultKeyspace = "default";
 
+    // Gives each system its own identity, even if the clock stands still.
+    private static int systems;
+
     private readonly Lock gate = new();
     private readonly TimeProvider time;
     private readonly Dictionary<ShardId, MemoryShard> shards = [];
@@ -24,7 +27,7 @@ internal sealed class MemorySystem : IDatacenterLinks, IRingGrain, ISystemGrain,
     {
         this.time = time;
         registers = new(this);
-        ring = FirstNumbers.RingAt(time.GetUtcNow()) with
+        ring = FirstNumbers.RingAt(time.GetUtcNow(), Interlocked.Increment(ref systems)) with
         {
             Members = [.. Datacenters.Select(static one => new RingMember(SiloOf(one), one, 1) { Protocol = SiloProtocol.Current })],
         };
@@ -45,8 +48,11 @@ internal sealed class MemorySystem : IDatacenterLinks, IRingGrain, ISystemGrain,
             ? throw new ArgumentException(rejected.Detail, nameof(shardCount))
             : this;
 
-    public Task<SystemDescription> DescribeAsync() =>
-        Task.FromResult(new SystemDescription(new MultiDcTopologyOptions().ClusterId, [.. Datacenters], [.. Datacenters]));
+    public Task<SystemDescription> DescribeAsync() => Task.FromResult(
+        new SystemDescription(new MultiDcTopologyOptions().ClusterId, [.. Datacenters], [.. Datacenters])
+        {
+            RefusesForeignRestores = true,
+        });
 
     public bool TryGetLink(DatacenterId datacenter, [NotNullWhen(true)] out IDatacenterLink? link)
     {
@@ -88,10 +94,21 @@ internal sealed class MemorySystem : IDatacenterLinks, IRingGrain, ISystemGrain,
     public Task<WriteResult> AlterKeyspaceAsync(string keyspace, KeyspaceChange change) =>
         Task.FromResult(Change(() => ring.WithChange(keyspace, change)));
 
-    public Task<WriteResult> DropKeyspaceAsync(string keyspace, ulong? incarnation) => Task.FromResult(Change(() =>
-        keyspace == DefaultKeyspace
-            ? throw new ArgumentException($"keyspace '{keyspace}' is in the silos' configuration, which would create it again")
-            : ring.WithoutKeyspace(keyspace, incarnation)));
+    public Task<WriteResult> DropKeyspaceAsync(string keyspace, ulong? incarnation) =>
+        Task.FromResult(Drop(keyspace, now => now.WithoutKeyspace(keyspace, incarnation)));
+
+    public WriteResult Drop(string keyspace, Func<RingSnapshot, RingSnapshot> drop) => Change(() => keyspace == DefaultKeyspace
+        ? throw new ArgumentException($"keyspace '{keyspace}' is in the silos' configuration, which would create it again")
+        : drop(ring));
+
+    /// <summary>Restores or erases a dropped keyspace.</summary>
+    public WriteResult ChangeDropped(string keyspace, ulong? drop, Func<RingSnapshot, DroppedKeyspace, RingSnapshot> next)
+    {
+        // The hours pass on the test's clock.
+        Change(() => ring.DroppedKeyspaces.Where(one => time.GetUtcNow() - one.DroppedAt >= TimeSpan.FromHours(DroppedKeyspace.Hours))
+            .Aggregate(ring, static (now, expired) => now.WithErased(expired)));
+        return Change(() => next(ring, ring.FindDropped(keyspace, drop)), RejectionReason.PreconditionFailed);
+    }
 
     private WriteResult Create(KeyspaceDescriptor keyspace)
     {
@@ -107,7 +124,7 @@ internal sealed class MemorySystem : IDatacenterLinks, IRingGrain, ISystemGrain,
         }
     }
 
-    private WriteResult Change(Func<RingSnapshot> next)
+    private WriteResult Change(Func<RingSnapshot> next, RejectionReason invalid = RejectionReason.InvalidArgument)
     {
         lock (gate)
         {
@@ -117,12 +134,18 @@ internal sealed class MemorySystem : IDatacenterLinks, IRingGrain, ISystemGrain,
             }
             catch (Exception exception) when (exception is KeyNotFoundException or ArgumentException)
             {
-                var reason = exception is KeyNotFoundException ? RejectionReason.UnknownKeyspace : RejectionReason.InvalidArgument;
+                var reason = exception is KeyNotFoundException ? RejectionReason.UnknownKeyspace : invalid;
                 return new Rejected(reason, exception.Message);
             }
 
             foreach (var (id, dropped) in shards.Where(shard => !ring.TryGetGroup(shard.Key.Keyspace, out _)).ToArray())
             {
+                if (ring.IsKept(id.Keyspace))
+                {
+                    dropped.EndWatches();
+                    continue;
+                }
+
                 shards.Remove(id);
                 dropped.Dispose();
             }
@@ -146,7 +169,7 @@ internal sealed class MemorySystem : IDatacenterLinks, IRingGrain, ISystemGrain,
         public bool TryGetGrain<TGrain>(string key, [NotNullWhen(true)] out TGrain? grain)
             where TGrain : class, IGrainWithStringKey
         {
-            grain = system as TGrain ?? system.registers as TGrain
+            grain = system as TGrain ?? system.registers as TGrain ?? new MemoryOperator(system) as TGrain
                 ?? (ReplicaAddress.TryParse(key, out var address) ? new MemoryReplica(system, address) as TGrain : null);
             return grain is not null;
         }

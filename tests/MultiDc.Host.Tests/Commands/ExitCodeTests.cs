@@ -205,7 +205,7 @@ public sealed class ExitCodeTests
         foreach (var arguments in new string[][]
         {
             ["put", "k", "v"], ["get", "k"], ["delete", "k"], ["delete", "--prefix", "k", "--yes"], ["cas", "k", "v", "--expect-absent"], ["add", "k", "1"], ["batch", "--then", "put k v"],
-            ["scan"], ["watch", "k"], ["load", file, "--key", "id"], ["keyspace", "drop", "x", "--yes", "--now"],
+            ["scan"], ["watch", "k"], ["load", file, "--key", "id"],
             ["bench", "put", "--keys", "1"],
         })
         {

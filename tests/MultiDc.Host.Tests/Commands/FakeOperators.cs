@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using MultiDc.Access;
 using MultiDc.Grains;
+using MultiDc.Ring;
 using MultiDc.Routing.Links;
 
 namespace MultiDc.Host.Tests.Commands;
@@ -40,7 +41,7 @@ internal sealed class FakeOperators : IDatacenterLinks
     }
 
     private sealed class Link(FakeOperators all, DatacenterId datacenter)
-        : IDatacenterLink, IOperatorGrain, IAccessGrain, ITokenGrain, IUsageGrain, IRebuildGrain
+        : IDatacenterLink, IOperatorGrain, IAccessGrain, ITokenGrain, IUsageGrain, IRebuildGrain, IRingGrain
     {
         public DatacenterId Datacenter => datacenter;
 
@@ -102,6 +103,17 @@ internal sealed class FakeOperators : IDatacenterLinks
 
         public Task<WriteResult> DropKeyspaceAsync(string keyspace, ulong? incarnation) =>
             AnswerAsync<WriteResult>($"drop {keyspace} {incarnation}".TrimEnd());
+
+        Task<WriteResult> IRingGrain.DropKeyspaceAsync(string keyspace, ulong? incarnation) =>
+            AnswerAsync<WriteResult>($"drop for good {keyspace} {incarnation}".TrimEnd());
+
+        public Task<RingSnapshot?> GetSnapshotAsync(RingVersion newerThan) => throw new NotSupportedException();
+
+        public Task<WriteResult> CreateKeyspaceAsync(KeyspaceDescriptor keyspace) => throw new NotSupportedException();
+
+        public Task<WriteResult> DefineKeyspaceAsync(KeyspaceDescriptor keyspace) => throw new NotSupportedException();
+
+        public Task<WriteResult> AlterKeyspaceAsync(string keyspace, KeyspaceChange change) => throw new NotSupportedException();
 
         public Task<OperatorReply> RestoreKeyspaceAsync(string keyspace, ulong? drop) =>
             AnswerAsync<OperatorReply>($"restore {keyspace} {drop}".TrimEnd());

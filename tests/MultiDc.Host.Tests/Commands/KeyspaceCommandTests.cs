@@ -137,29 +137,31 @@ public sealed class KeyspaceCommandTests
     [Fact]
     public async Task A_keyspace_is_dropped_for_good_only_by_who_means_it()
     {
-        Assert.Equal(0, (await command.RunAsync("keyspace", "drop", "a", "--yes", "--now")).ExitCode);
-        Assert.Equal(["a"], command.Client.Dropped);
+        var operators = new FakeOperators { Answers = { [new("east")] = static () => new Applied(new(7)) } };
+        var run = new CommandRun(new()) { Links = operators };
+        Assert.Equal(0, (await run.RunAsync("keyspace", "drop", "a", "--yes", "--now")).ExitCode);
+        Assert.Equal(["east: drop for good a"], operators.Asked);
 
-        var (exitCode, _, error) = await command.RunAsync("keyspace", "drop", "b", "--now");
+        var (exitCode, _, error) = await run.RunAsync("keyspace", "drop", "b", "--now");
         Assert.Equal(2, exitCode);
         Assert.Contains("give --yes", error);
-        Assert.Equal(["a"], command.Client.Dropped);
+        Assert.Equal(["east: drop for good a"], operators.Asked);
 
-        command.ErrorIsTerminal = true;
-        command.Input = "b\n";
-        var asked = await command.RunAsync("keyspace", "drop", "b", "--now");
+        run.ErrorIsTerminal = true;
+        run.Input = "b\n";
+        var asked = await run.RunAsync("keyspace", "drop", "b", "--now");
         Assert.Equal(0, asked.ExitCode);
         Assert.Contains("permanently. Type its name", asked.Error);
-        Assert.Equal(["a", "b"], command.Client.Dropped);
+        Assert.Equal(["east: drop for good a", "east: drop for good b"], operators.Asked);
         foreach (var typed in new[] { "y\n", "", "bb\n" })
         {
-            command.Input = typed;
-            Assert.Equal(130, (await command.RunAsync("keyspace", "drop", "b", "--now")).ExitCode);
+            run.Input = typed;
+            Assert.Equal(130, (await run.RunAsync("keyspace", "drop", "b", "--now")).ExitCode);
         }
 
-        Assert.Equal(["a", "b"], command.Client.Dropped);
-        command.Client.Write = static _ => new Rejected(RejectionReason.UnknownKeyspace, "there is no keyspace 'a'");
-        Assert.Equal(3, (await command.RunAsync("keyspace", "drop", "a", "-y", "--now")).ExitCode);
+        Assert.Equal(["east: drop for good a", "east: drop for good b"], operators.Asked);
+        operators.Answers[new("east")] = static () => new Rejected(RejectionReason.UnknownKeyspace, "there is no keyspace 'a'");
+        Assert.Equal(3, (await run.RunAsync("keyspace", "drop", "a", "-y", "--now")).ExitCode);
     }
 
     [Fact]

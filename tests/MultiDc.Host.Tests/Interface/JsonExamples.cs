@@ -181,6 +181,9 @@ internal static class JsonExamples
         await AddAsync("doctor");
         await AddAsync("load", rows, "--key", "id");
         await AddAsync("load", rows, "--key", "id", "--dry-run");
+        var expired = folder.File("b.csv", "id,multidc.expires\n1,2001-01-01T00:00:00Z\n");
+        await AddAsync("load", expired, "--key", "id", "--value", "id");
+        await AddAsync("load", expired, "--key", "id", "--value", "id", "--dry-run");
         return members;
 
         async Task AddWritesAsync()
@@ -192,6 +195,7 @@ internal static class JsonExamples
             await AddAsync("batch", "--then", "put k v", "--session", "new");
             await AddAsync("keyspace", "create", "a");
             await AddAsync("keyspace", "alter", "a", "--read", "local");
+            operators.Answers[new("dc1")] = () => run.Client.Write("a");
             await AddAsync("keyspace", "drop", "a", "--yes", "--now");
         }
 

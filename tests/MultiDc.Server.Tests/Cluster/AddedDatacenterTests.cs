@@ -100,6 +100,9 @@ public sealed class AddedDatacenterTests : IAsyncLifetime
             "the keyspace is dropped", () => ClientOf(east).DropKeyspaceAsync("both"),
             static result => result is Applied or Rejected { Reason: RejectionReason.UnknownKeyspace });
         await UntilAsync(
+            "the keyspace is erased", () => ClientOf(east).EraseKeyspaceAsync("both"),
+            static result => result is Applied or Rejected { Reason: RejectionReason.UnknownKeyspace });
+        await UntilAsync(
             "west is removed", async () => (await Operator.RemoveDatacenterAsync("west")).Failure, static failure => failure is null);
         await UntilAsync("east has no connection to west", () => Task.FromResult(HasWest()), static has => !has);
 

@@ -332,6 +332,7 @@ public sealed class DropKeyspaceTests(ClusterLender lender) : IClassFixture<Clus
             async () =>
             {
                 var dropped = await cluster.Client.DropKeyspaceAsync(keyspace.Name);
+                await cluster.SettledAsync(() => cluster.Client.EraseKeyspaceAsync(keyspace.Name));
                 if (!isWanted(dropped))
                 {
                     Assert.IsType<Applied>(await cluster.SettledAsync(() => cluster.Client.CreateKeyspaceAsync(keyspace)));

@@ -285,9 +285,11 @@ internal static class KeyspaceCommand
             {
                 var ring = await work.Client.GetRingAsync(cancellationToken).ConfigureAwait(false);
                 var meant = ring?.TryGetKeyspace(keyspace, out var found) == true ? found : null;
-                var result = isForGood
-                    ? Advise(await work.Client.DropKeyspaceAsync(keyspace, cancellationToken).ConfigureAwait(false), DropAdvice)
-                    : await DropAsync(work, keyspace, meant?.Incarnation, cancellationToken).ConfigureAwait(false);
+                var incarnation = meant?.Incarnation;
+                var dropping = isForGood
+                    ? DropAsync<IRingGrain>(work, grain => grain.DropKeyspaceAsync(keyspace, incarnation), meant, cancellationToken)
+                    : DropAsync<IOperatorGrain>(work, grain => grain.DropKeyspaceAsync(keyspace, incarnation), meant, cancellationToken);
+                var result = await dropping.ConfigureAwait(false);
 
                 // The answer may be late, or some shards may not have confirmed the drop. The ring tells whether it has happened.
                 var isDropped = result is Applied || (result is Unknown && meant is not null
@@ -297,7 +299,7 @@ internal static class KeyspaceCommand
                 {
                     surroundings.Error.WriteLine(
                         $"Silos also create '{Implicit}' if MultiDc:Keyspaces is empty or missing. So name another keyspace there, in all "
-                        + "silos, and restart them one after the other. 'multidc delete --prefix' deletes only its keys");
+                        + "silos, and restart them one after the other. 'multidc delete --all' deletes only its keys");
                 }
 
                 return CommandOutcomes.ExitCodeOf(result);
@@ -305,18 +307,13 @@ internal static class KeyspaceCommand
         });
     }
 
-    /// <param name="work">The connection.</param>
-    /// <param name="keyspace">The name of the keyspace.</param>
-    /// <param name="incarnation">The one that is meant, and not one that is created under its name meanwhile. Null: not known.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    private static Task<WriteResult> DropAsync(ClientWork work, string keyspace, ulong? incarnation, CancellationToken cancellationToken) =>
-        new OperatorRequest<WriteResult>(
-            work.Links!.Local,
-            grain => grain.DropKeyspaceAsync(keyspace, incarnation),
-            static reply => reply is Applied ? null : reply,
-            static failure => failure)
+    // Unless the keyspace is known, a repeated request could drop one that is created under its name meanwhile.
+    private static Task<WriteResult> DropAsync<TGrain>(
+        ClientWork work, Func<TGrain, Task<WriteResult>> drop, KeyspaceDescriptor? meant, CancellationToken cancellationToken)
+        where TGrain : class, IGrainWithStringKey =>
+        new GrainRequest<TGrain, WriteResult>(work.Links!.Local, drop, static reply => reply is Applied ? null : reply, static no => no)
         {
-            MayRepeat = incarnation is not null,
+            MayRepeat = meant is not null,
             Advice = DropAdvice,
         }.SendAsync(work, cancellationToken);
 

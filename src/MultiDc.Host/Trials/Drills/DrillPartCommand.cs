@@ -141,6 +141,7 @@ internal static class DrillPartCommand
                 return group.Answer(ring is not null && ring.TryGetKeyspace(group.Keyspace, out var found) ? found.Group : group.Keyspace);
             case DropOrder drop:
                 var result = await client.DropKeyspaceAsync(drop.Keyspace, stop);
+                result = result is Applied ? await client.EraseKeyspaceAsync(drop.Keyspace, null, stop) : result;
                 return drop.Answer(new(result is Applied, $"{result}".ReplaceLineEndings(" ")));
             default:
                 return await part.ObeyAsync(order, stop);
