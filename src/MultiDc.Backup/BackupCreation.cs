@@ -27,6 +27,9 @@ internal sealed class BackupCreation(BackupWork work, string clusterId, RingVers
     /// <summary>See <see cref="BackupManifest.Access"/>.</summary>
     public IReadOnlyList<Access.AccessRole>? Roles { get; init; }
 
+    /// <summary>See <see cref="BackupManifest.Identity"/>.</summary>
+    public ulong? Identity { get; init; }
+
     private string PlanFile => Path.Combine(work.Folder.Unfinished, "plan.json");
 
     /// <summary>Returns the backup, and how many of its bytes the folder did not have before.</summary>
@@ -56,6 +59,7 @@ internal sealed class BackupCreation(BackupWork work, string clusterId, RingVers
             var manifest = new BackupManifest(id, clusterId, startedAt, moment.From, moment.To, moment.IsExact, completed)
             {
                 Access = Roles,
+                Identity = Identity,
             };
             return (manifest, Finish(manifest));
         }

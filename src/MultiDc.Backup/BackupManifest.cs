@@ -65,6 +65,9 @@ internal sealed record BackupManifest(
     /// <summary>The roles of users. Null: they are not known.</summary>
     public IReadOnlyList<AccessRole>? Access { get; init; }
 
+    /// <summary>The <see cref="RingSnapshot.Founding"/> of the system. Null if the backup's writer has not recorded it.</summary>
+    public ulong? Identity { get; init; }
+
     public long Keys => Keyspaces.Sum(static keyspace => keyspace.Keys);
 
     public long Bytes => Keyspaces.Sum(static keyspace => keyspace.Bytes);
@@ -93,7 +96,7 @@ internal sealed record BackupManifest(
     public void Write(BackupFolder folder)
     {
         using var content = new MemoryStream();
-        Line(new BackupLine("backup", Format, Id, ClusterId, StartedAt, From, To, IsExact, Access));
+        Line(new BackupLine("backup", Format, Id, ClusterId, StartedAt, From, To, IsExact, Access, Identity));
         foreach (var keyspace in Keyspaces)
         {
             Line(new KeyspaceLine(
@@ -160,7 +163,11 @@ internal sealed record BackupManifest(
                 }
             }
 
-            return new(id, head.ClusterId, head.StartedAt, head.From, head.To, head.IsExact, keyspaces) { Access = head.Roles };
+            return new(id, head.ClusterId, head.StartedAt, head.From, head.To, head.IsExact, keyspaces)
+            {
+                Access = head.Roles,
+                Identity = head.Identity,
+            };
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
@@ -182,7 +189,8 @@ internal sealed record BackupManifest(
 
     private sealed record BackupLine(
         string Type, int Format, string Id, string ClusterId, DateTimeOffset StartedAt,
-        DateTimeOffset From, DateTimeOffset To, bool IsExact, IReadOnlyList<AccessRole>? Roles = null) : Line(Type);
+        DateTimeOffset From, DateTimeOffset To, bool IsExact, IReadOnlyList<AccessRole>? Roles = null,
+        ulong? Identity = null) : Line(Type);
 
     private sealed record KeyspaceLine(
         string Type, JsonElement Ring, string Revisions, long Keys,

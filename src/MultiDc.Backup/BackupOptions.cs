@@ -40,8 +40,8 @@ public sealed record RestoreOptions : BackupOptions
     public string? BackupId { get; init; }
 
     /// <summary>
-    /// The <c>ClusterId</c> that the backup must have. A system with <c>MultiDc:RefuseForeignRestores</c> requires it before the backup of
-    /// another system may change its live keys or permissions.
+    /// The <c>ClusterId</c> that the backup must have. The backup of another system changes live keys or permissions only if this
+    /// is set, even if both systems have the same <c>ClusterId</c>.
     /// </summary>
     public string? FromSystem { get; init; }
 

@@ -113,10 +113,15 @@ public sealed class BackupRepository
         var (work, manifest) = (WorkOf(client, options ?? new()), Read(options?.BackupId));
         await CheckSystemAsync(work, options ?? new(), manifest, cancellationToken).ConfigureAwait(false);
         var target = await SystemFacts.FindAsync(work, AssumedClusterId, cancellationToken).ConfigureAwait(false);
-        await RestoreOrigin.RequireAsync(work, manifest, options?.FromSystem, target, static () => Task.FromResult(true))
+        var rights = new BackupRights(work);
+        await RestoreOrigin.RequireAsync(work, manifest, options?.FromSystem, target, ChangesLiveRightsAsync, cancellationToken)
             .ConfigureAwait(false);
-        await new BackupRights(work).RestoreAsync(manifest, cancellationToken).ConfigureAwait(false);
+        await rights.RestoreAsync(manifest, cancellationToken).ConfigureAwait(false);
         return new(manifest.ToInfo(), [], work.Progress.Notices);
+
+        // A system that replaces a lost one has its name, and no roles yet.
+        async Task<bool> ChangesLiveRightsAsync() =>
+            target.ClusterId != manifest.ClusterId || !await rights.HasNoRolesAsync(cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Restores only the keys that a live keyspace lacks.</summary>
@@ -130,6 +135,11 @@ public sealed class BackupRepository
             return await new MissingKeysRun(work, manifest, request).RunAsync(chosen, cancellationToken).ConfigureAwait(false);
         },
         CancellationToken.None);
+
+    /// <summary>The key types of an application's grain classes.</summary>
+    internal Task<GrainKeyTypes> ReadKeyTypesAsync(
+        IMultiDcClient client, RestoreOptions options, string application, CancellationToken cancellationToken) =>
+        RecordedKeyTypes.ReadAsync(WorkOf(client, options), Choose(options).Chosen, application, cancellationToken);
 
     /// <summary>Returns one grain to its state in a backup.</summary>
     internal Task<GrainRollbackResult> RollBackGrainAsync(
@@ -182,7 +192,8 @@ public sealed class BackupRepository
     {
         var target = await SystemFacts.FindAsync(work, AssumedClusterId, cancellationToken).ConfigureAwait(false);
         var names = changed.Select(static one => one.NewName);
-        await RestoreOrigin.RequireAsync(work, backup, options.FromSystem, target, () => LiveKeys.AnyAsync(work, names, cancellationToken))
+        await RestoreOrigin.RequireAsync(
+                work, backup, options.FromSystem, target, () => LiveKeys.AnyAsync(work, names, cancellationToken), cancellationToken)
             .ConfigureAwait(false);
     }
 

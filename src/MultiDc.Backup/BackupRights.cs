@@ -92,6 +92,10 @@ internal sealed class BackupRights(SystemWork work)
             : GrantAsync(Lacking(roles, report), work.Words.GoesOn, cancellationToken)).ConfigureAwait(false);
     }
 
+    /// <summary>False also if the roles cannot be read.</summary>
+    public async Task<bool> HasNoRolesAsync(CancellationToken cancellationToken) =>
+        await GetAsync(cancellationToken).ConfigureAwait(false) is { Failure: null, Roles.IsEmpty: true };
+
     private static AccessRole[] Lacking(IReadOnlyList<AccessRole> roles, RoleReport present) =>
         [.. roles.ExceptBy(present.Roles.Select(KeysOf), KeysOf)];
 

@@ -43,6 +43,7 @@ internal sealed class CreateRun(BackupWork work, IReadOnlyCollection<string>? na
         var creation = new BackupCreation(work, clusterId, ring.Version)
         {
             Roles = await new BackupRights(work).ReadAsync(names, cancellationToken).ConfigureAwait(false),
+            Identity = SystemFacts.IdentityOf(ring),
         };
         var begunAt = work.Time.GetTimestamp();
         var (manifest, addedBytes) = await creation.RunAsync(chosen, cancellationToken).ConfigureAwait(false);

@@ -74,7 +74,7 @@ internal readonly record struct OrleansKey(OrleansKeyKind Kind, string Applicati
     private static OrleansKeyKind KindOf(string[] key, bool isVersion1, bool isJson) => key switch
     {
         [_, "owners" or "ticks" or "uploads" or "clusters" or "running", ['{', ..], ..] when isVersion1 => OrleansKeyKind.Owned,
-        [_, "global", ['{', ..], "status", _] or [_, "searched" or "ticks"] when isVersion1 => OrleansKeyKind.Owned,
+        [_, "global", ['{', ..], "status", _] or [_, "searched" or "ticks" or "keytypes"] when isVersion1 => OrleansKeyKind.Owned,
         [_, "index", _, "e" or "m" or "b", .., [.., '}']] when isVersion1 => OrleansKeyKind.Owned,
         [_, "index", "workers" or "audits", _] when isJson => OrleansKeyKind.Owned,
         [_, "index", "audits", _, _] when isVersion1 => OrleansKeyKind.Owned,

@@ -1,3 +1,5 @@
+using MultiDc.Ring;
+
 namespace MultiDc.Backup;
 
 /// <summary>Decides whether a backup of one system may change another. Every kind of restore applies this rule before it writes.</summary>
@@ -8,9 +10,11 @@ internal static class RestoreOrigin
     /// <param name="named">The system whose backup the user expects. Null if none was named.</param>
     /// <param name="target">The system that is restored into.</param>
     /// <param name="changesLiveData">Finds out whether the restore would change keyspaces that have keys, or permissions.</param>
+    /// <param name="cancellationToken">Gives up.</param>
     /// <exception cref="BackupException">The backup is not of the named system, or the target requires a name.</exception>
     public static async Task RequireAsync(
-        BackupWork work, BackupManifest backup, string? named, SystemFacts target, Func<Task<bool>> changesLiveData)
+        BackupWork work, BackupManifest backup, string? named, SystemFacts target, Func<Task<bool>> changesLiveData,
+        CancellationToken cancellationToken)
     {
         var source = $"{backup.Id} is of the system {Shown.Quoted(backup.ClusterId)}";
         if (named is not null && named != backup.ClusterId)
@@ -20,20 +24,58 @@ internal static class RestoreOrigin
                 $"backup {source}, but {work.Words.FromSystem} is {Shown.Quoted(named)}. Nothing was restored");
         }
 
-        if (target.ClusterId.Length == 0 || target.ClusterId == backup.ClusterId)
+        var hasOtherName = target.ClusterId.Length > 0 && target.ClusterId != backup.ClusterId;
+        if (!hasOtherName && await IsOfTargetAsync(work, backup, cancellationToken).ConfigureAwait(false))
         {
             return;
         }
 
-        var both = $"{source}, and the target is the system {Shown.Quoted(target.ClusterId)}";
+        var both = $"{source}, and the target is "
+            + (hasOtherName ? $"the system {Shown.Quoted(target.ClusterId)}" : "not known to be the same system, despite its name");
         if (named is null && target.RefusesForeignRestores && await changesLiveData().ConfigureAwait(false))
         {
             throw new BackupException(
                 BackupError.InvalidArgument,
-                $"backup {both}, which has MultiDc:RefuseForeignRestores set. Nothing was restored. To change its live data anyway, "
-                    + $"name the backup's system with {work.Words.FromSystem}");
+                $"backup {both}. Nothing was restored. To change the target's live data anyway, name the backup's system with "
+                    + $"{work.Words.FromSystem} {Shown.Argument(backup.ClusterId)}");
         }
 
         work.Progress.Notice($"Backup {both}");
+    }
+
+    private static async Task<bool> IsOfTargetAsync(BackupWork work, BackupManifest backup, CancellationToken cancellationToken)
+    {
+        var ring = await work.Client.GetRingAsync(cancellationToken).ConfigureAwait(false)
+            ?? throw new BackupException(BackupError.Unavailable, "no datacenter returned its keyspaces");
+        if (backup.Identity is not null || SystemFacts.IdentityOf(ring) is null)
+        {
+            return backup.Identity == SystemFacts.IdentityOf(ring);
+        }
+
+        foreach (var saved in backup.Keyspaces)
+        {
+            if (ring.TryGetKeyspace(saved.Settings.Name, out var live)
+                && await HasHadRevisionsAsync(work, saved, live, cancellationToken).ConfigureAwait(false))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    // For a backup without an identity. A keyspace's revisions begin at the microsecond of its creation, and then grow far more slowly
+    // than the clock. So the keyspaces of two systems hardly ever have a revision in common.
+    private static async Task<bool> HasHadRevisionsAsync(
+        BackupWork work, KeyspaceBackup saved, KeyspaceDescriptor live, CancellationToken cancellationToken)
+    {
+        var last = saved.LastRevision.Value;
+        if (live.DescendsFrom(saved.Revisions.Keyspace))
+        {
+            return live.Ancestors.Any(parent => parent.FirstIndex <= last) && last < live.FirstIndex;
+        }
+
+        return live.FirstIndex <= last
+            && !await new RestoredRevisions(work).MustRaiseAsync(saved, live, cancellationToken).ConfigureAwait(false);
     }
 }

@@ -7,18 +7,25 @@ internal static class SharedFolderCheck
     public static async Task RequireAsync(
         BackupWork work, BackupManifest newest, string assumedClusterId, CancellationToken cancellationToken)
     {
-        var newestOfEach = ReadNewestFirst(work).DistinctBy(static backup => backup.ClusterId).ToArray();
+        var newestOfEach = ReadNewestFirst(work).DistinctBy(static backup => (backup.ClusterId, backup.Identity)).ToArray();
         if (newestOfEach.Length <= 1)
         {
             return;
         }
 
-        var target = await CreateRun.FindClusterIdAsync(work, assumedClusterId, cancellationToken).ConfigureAwait(false);
-        if (newest.ClusterId != target)
+        var name = await CreateRun.FindClusterIdAsync(work, assumedClusterId, cancellationToken).ConfigureAwait(false);
+        var ring = await work.Client.GetRingAsync(cancellationToken).ConfigureAwait(false)
+            ?? throw new BackupException(BackupError.Unavailable, "no datacenter returned its keyspaces");
+
+        // A new system has no backups of its own, and takes the newest one if that has its name.
+        var namesakes = Array.FindAll(newestOfEach, backup => backup.ClusterId == name);
+        var own = Array.Find(namesakes, backup => backup.Identity == SystemFacts.IdentityOf(ring)) ?? namesakes.FirstOrDefault();
+        var hasSeveralNames = Array.Exists(newestOfEach, backup => backup.ClusterId != newest.ClusterId);
+        if (own is null ? hasSeveralNames : own.Id != newest.Id && (newest.Identity is not null || newest.ClusterId != name))
         {
             var choices = newestOfEach.Select(backup =>
                 $"\n  {work.Words.BackupId} {backup.Id}    ClusterId {Shown.Quoted(backup.ClusterId)}"
-                + (backup.ClusterId == target ? " (the target of this restore)" : ""));
+                + (backup == own ? " (the target of this restore)" : ""));
             throw new BackupException(
                 BackupError.InvalidArgument, $"{work.Folder.Path} has backups of several systems. Choose one:{string.Concat(choices)}");
         }

@@ -1,18 +1,22 @@
 using MultiDc.Grains;
+using MultiDc.Ring;
 
 namespace MultiDc.Backup;
 
 /// <summary>The running system as it describes itself.</summary>
 /// <param name="ClusterId">Its name, or an empty string if that is unknown.</param>
-/// <param name="RefusesForeignRestores">True if any silo that has answered has this setting.</param>
+/// <param name="RefusesForeignRestores">False only if all silos that have answered have turned this setting off.</param>
 internal sealed record SystemFacts(string ClusterId, bool RefusesForeignRestores)
 {
+    /// <summary>Distinguishes systems that have the same name. Null if the ring is too old to have it.</summary>
+    public static ulong? IdentityOf(RingSnapshot ring) => ring.Founding == 0 ? null : ring.Founding;
+
     /// <exception cref="BackupException">No datacenter answers.</exception>
     public static async Task<SystemFacts> FindAsync(SystemWork work, string assumedClusterId, CancellationToken cancellationToken)
     {
         if (work.Client.Links is not { } links)
         {
-            return new(assumedClusterId, RefusesForeignRestores: false);
+            return new(assumedClusterId, RefusesForeignRestores: true);
         }
 
         var told = links.Datacenters.Select(datacenter => links.TryGetLink(datacenter, out var link) ? link.System : null)
@@ -35,7 +39,7 @@ internal sealed record SystemFacts(string ClusterId, bool RefusesForeignRestores
             throw new BackupException(BackupError.Unavailable, $"no datacenter returned the name of the system: {silence.Detail}");
         }
 
-        return new(answer.System?.ClusterId ?? assumedClusterId, answer.System is { RefusesForeignRestores: true });
+        return new(answer.System?.ClusterId ?? assumedClusterId, answer.System is not { RefusesForeignRestores: false });
     }
 
     private sealed record Answer(SystemDescription? System, WriteResult? Failure);

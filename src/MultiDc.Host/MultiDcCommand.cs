@@ -48,8 +48,8 @@ internal static class MultiDcCommand
     public const string ExitCodes = """
         Exit codes:
           0    success
-          1    get: the key does not exist; keyspace show, services, grains, streams, access token revoke:
-               what you have named does not exist
+          1    get: the key does not exist; keyspace show, services, grains, streams, access revoke,
+               access token revoke: what you have named does not exist
           2    the command line is invalid
           3    rejected: it did not happen and never will. For example, cas found another value, a
                condition of batch does not hold, the keyspace does not exist, or watch asks for

@@ -28,6 +28,7 @@ internal sealed class ChainFetch(Bucket bucket, BackupFolder folder, Reporter pr
         {
             Access = choice.Newest.Roles?.Where(role => isAll || fetched.Exists(one => one.Keyspace.Settings.Name == role.Keyspace))
                 .ToArray(),
+            Identity = choice.Newest.Identity,
         };
         manifest.Write(folder);
         return manifest;

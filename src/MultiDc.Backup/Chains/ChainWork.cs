@@ -34,7 +34,7 @@ internal interface IChainObserver
 
 /// <summary>What a point tells about its system.</summary>
 internal sealed record SystemView(
-    IReadOnlyList<KeyspaceDescriptor> Keyspaces, IReadOnlyList<AccessRole>? Roles, RingVersion Ring);
+    IReadOnlyList<KeyspaceDescriptor> Keyspaces, IReadOnlyList<AccessRole>? Roles, RingVersion Ring, ulong? Identity = null);
 
 /// <summary>A chain cannot go on. Only a new one can have further points.</summary>
 internal sealed class ChainEndedException(string message) : Exception(message);
@@ -103,7 +103,7 @@ internal sealed class ChainWork(SystemWork source, Bucket bucket, Spool spool, s
             source.Progress.Notice(notice);
         }
 
-        View = new(keyspaces, roles, ring.Version);
+        View = new(keyspaces, roles, ring.Version, SystemFacts.IdentityOf(ring));
     }
 
     /// <summary>Reads the system's keyspaces, checks the bucket, and finds the system's id there.</summary>

@@ -245,6 +245,7 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
             [.. view.Keyspaces.Select(static one => one.Name)], view.Roles, view.Ring.Value)
         {
             IsOneMoment = isOneMoment,
+            Identity = view.Identity,
         };
     }
 

@@ -79,4 +79,7 @@ internal sealed record ChainPoint(
     /// <summary>True if all shards are known to be of one moment. Otherwise it can have a write and lack an earlier one.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsOneMoment { get; init; }
+
+    /// <summary>See <see cref="BackupManifest.Identity"/>.</summary>
+    public ulong? Identity { get; init; }
 }

@@ -14,7 +14,18 @@ internal readonly record struct StoredGrain(string Application, string Id)
 
     public static StoredGrain Of(BackupEntry entry) => Of(OrleansKey.Of(entry));
 
-    public override string ToString() => $"grain {Shown.Quoted(Id)} of {Shown.Quoted(Application)}";
+    /// <summary>The type of its key, as far as that is known.</summary>
+    public GrainKeyType KeyType { get; init; }
+
+    /// <summary>The same grain, for a message.</summary>
+    public StoredGrain Typed(GrainKeyTypes recorded) =>
+        this with { KeyType = recorded.TypeOf(GrainType.Create(Uri.UnescapeDataString(Id.Split('/')[0]))) ?? GrainKeyType.String };
+
+    public override string ToString()
+    {
+        var written = GrainId.TryParse(Id, out var grain) ? Encoding.UTF8.GetString(GrainKeyTypes.Format(grain, KeyType)) : Id;
+        return $"grain {Shown.Quoted(written)} of {Shown.Quoted(Application)}";
+    }
 }
 
 /// <summary>Reads and writes the few keys of single grains in a live keyspace.</summary>

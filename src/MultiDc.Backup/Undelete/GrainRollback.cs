@@ -9,7 +9,10 @@ namespace MultiDc.Backup.Undelete;
 /// <param name="IsDryRun">True if nothing is written.</param>
 internal sealed record GrainRollbackRequest(string States, string Reminders, string CopyMarks, bool IsDryRun)
 {
-    public StoredGrain Grain => new(States.Split('/')[0], OrleansKey.GrainOf(States));
+    /// <summary>Decides how messages show the grain's key.</summary>
+    public GrainKeyType KeyType { get; init; }
+
+    public StoredGrain Grain => new(States.Split('/')[0], OrleansKey.GrainOf(States)) { KeyType = KeyType };
 }
 
 /// <summary>The keys that a rollback has changed, or would change in a dry run.</summary>

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -10,6 +11,7 @@ internal sealed class GrainWarnings(BackupWork work, BackupManifest manifest, Ke
     // A dry run names everything.
     private const int MaxNamed = 100;
 
+    private readonly ConcurrentDictionary<string, GrainKeyTypes> keyTypes = new();
     private int count;
 
     public void Add(string warning)
@@ -36,7 +38,7 @@ internal sealed class GrainWarnings(BackupWork work, BackupManifest manifest, Ke
         if (OrleansKey.Of(state) is { Kind: OrleansKeyKind.State } key
             && (value.IndexOf("\"CommittedSequenceId\""u8) >= 0 || value.IndexOf("TransactionalStateRecord"u8) >= 0))
         {
-            Add($"{StoredGrain.Of(key)} has transactional state. The other grains of its later transactions keep their changes");
+            Add($"{Typed(StoredGrain.Of(key))} has transactional state. The other grains of its later transactions keep their changes");
         }
     }
 
@@ -50,7 +52,8 @@ internal sealed class GrainWarnings(BackupWork work, BackupManifest manifest, Ke
             var keys = areas.SelectMany(area => MissingKeysRequest.Read(work.Folder, other, area)).Select(OrleansKey.Of);
             foreach (var grain in keys.Where(key => grains.Contains(key.Grain)).Select(StoredGrain.Of).Distinct())
             {
-                Add($"{grain} also has states or reminders in keyspace {Shown.Quoted(other.Settings.Name)}. Restore them separately");
+                Add($"{Typed(grain)} also has states or reminders in keyspace {Shown.Quoted(other.Settings.Name)}. "
+                    + "Restore them separately");
             }
         }
 
@@ -70,7 +73,7 @@ internal sealed class GrainWarnings(BackupWork work, BackupManifest manifest, Ke
             }
             else if (ConsumerOf(entry) is { } consumer && grains.Contains(consumer))
             {
-                Add($"{new StoredGrain(application, consumer)} does not get the events of stream {Shown.Quoted(stream)} again that it has "
+                Add($"{Typed(new(application, consumer))} does not get the events of stream {Shown.Quoted(stream)} again that it has "
                     + "handled since the backup");
             }
         }
@@ -79,7 +82,7 @@ internal sealed class GrainWarnings(BackupWork work, BackupManifest manifest, Ke
         foreach (var grain in outboxes.Where(key => grains.Contains(key.Grain)).Select(StoredGrain.Of).Distinct())
         {
             hasStreams = true;
-            Add($"{grain} had events in its outbox. They are not published again");
+            Add($"{Typed(grain)} had events in its outbox. They are not published again");
         }
 
         // An implicit subscription exists only while its stream has events, so the backup need not name every consumer.
@@ -91,6 +94,9 @@ internal sealed class GrainWarnings(BackupWork work, BackupManifest manifest, Ke
                 + $"published. {StreamEntries.Advice}");
         }
     }
+
+    private StoredGrain Typed(StoredGrain grain) =>
+        grain.Typed(keyTypes.GetOrAdd(grain.Application, application => RecordedKeyTypes.Read(work.Folder, backup, application)));
 
     // A subscription names its grain as TYPE:KEY, and escapes other characters than a key does.
     private static string? ConsumerOf(BackupEntry subscription)

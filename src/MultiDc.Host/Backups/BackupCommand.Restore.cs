@@ -34,8 +34,8 @@ internal static partial class BackupCommand
         };
         var fromSystem = new Option<string?>(Words.FromSystem)
         {
-            Description = "The ClusterId that the backup must have. A system with MultiDc:RefuseForeignRestores requires this option "
-                + "before the backup of another system may change its live keys or permissions.",
+            Description = "The ClusterId that the backup must have. The backup of another system changes live keys or permissions only "
+                + "with this option, even if both systems have the same ClusterId.",
             HelpName = "cluster-id",
         };
         var allowLower = new Option<bool>(Words.AllowLowerRevisions)
@@ -73,8 +73,9 @@ internal static partial class BackupCommand
             "Restore keyspaces from a backup into a running system. The backup is verified first, and missing keyspaces are created with "
             + "their original settings. If the restore is interrupted, run the same command to resume it.")
         {
-            folder, id, keyspaces, name, missingOnly, prefix, allReminders, rollback.Grain, rollback.Application, dryRun, overwrite,
-            allowLower, onlyRights, rate, bucket.At, bucket.System, fromSystem, bucket.KeyFiles, bucket.CredentialsFile, workFolder,
+            folder, id, keyspaces, name, missingOnly, prefix, allReminders, rollback.Grain, rollback.Application, rollback.KeyType, dryRun,
+            overwrite, allowLower, onlyRights, rate, bucket.At, bucket.System, fromSystem, bucket.KeyFiles, bucket.CredentialsFile,
+            workFolder,
         };
         return command.Connected(surroundings, connecting, parsed =>
         {
@@ -169,9 +170,11 @@ internal static partial class BackupCommand
 
                 if (grain is not null)
                 {
-                    var result = await AwaitAsync(backups.RollBackGrainAsync(work.Client, options, grain, cancellationToken), progress)
+                    var request = grain.Resolve(
+                        await backups.ReadKeyTypesAsync(work.Client, options, grain.Application, cancellationToken).ConfigureAwait(false));
+                    var result = await AwaitAsync(backups.RollBackGrainAsync(work.Client, options, request, cancellationToken), progress)
                         .ConfigureAwait(false);
-                    GrainRollbackOptions.Report(surroundings.Out, connecting.IsJson(parsed), chosenId, grain, result);
+                    GrainRollbackOptions.Report(surroundings.Out, connecting.IsJson(parsed), chosenId, request, result);
                     return ExitCode.Done;
                 }
 

@@ -2,6 +2,7 @@ using System.CommandLine;
 using MultiDc.Backup.Undelete;
 using MultiDc.CommandLine;
 using MultiDc.CommandLine.Output;
+using MultiDc.Host.GlobalGrains;
 using MultiDc.OrleansProviders.Shared;
 
 namespace MultiDc.Host.Backups;
@@ -11,8 +12,8 @@ internal sealed class GrainRollbackOptions
 {
     public Option<string?> Grain { get; } = new("--grain")
     {
-        Description = "Roll back one Orleans grain, such as cart/ada: its states and reminders become what they are in the backup. "
-            + "Requires --application.",
+        Description = "Roll back one Orleans grain: its states and reminders become what they are in the backup. Requires --application. "
+            + TypedGrain.Forms,
         HelpName = "type/key",
     };
 
@@ -21,6 +22,8 @@ internal sealed class GrainRollbackOptions
         Description = "With --grain, the application's name, as in the MultiDc:Application setting.",
         HelpName = "name",
     };
+
+    public Option<string?> KeyType { get; } = TypedGrain.KeyTypeOption();
 
     public static void Report(TextWriter output, bool isJson, string backup, GrainRollbackRequest request, GrainRollbackResult result)
     {
@@ -55,13 +58,13 @@ internal sealed class GrainRollbackOptions
         }
     }
 
-    /// <summary>Null if neither option is given.</summary>
+    /// <summary>Null if none of the options is given.</summary>
     /// <exception cref="CommandException">One of them is missing or malformed.</exception>
-    public GrainRollbackRequest? Parse(ParseResult parsed, bool isDryRun)
+    public GrainToRollBack? Parse(ParseResult parsed, bool isDryRun)
     {
         var id = parsed.GetValue(Grain);
         var application = parsed.GetValue(Application);
-        if (id is null && application is null)
+        if (id is null && application is null && parsed.GetValue(KeyType) is null)
         {
             return null;
         }
@@ -71,12 +74,20 @@ internal sealed class GrainRollbackOptions
             throw new CommandException(ExitCode.WrongUsage, $"{Grain.Name} requires {Application.Name} with the application's name");
         }
 
-        if (!GrainId.TryParse(id, out var grain))
-        {
-            throw new CommandException(ExitCode.WrongUsage, $"{Grain.Name} requires a grain's id in the form TYPE/KEY, such as cart/ada");
-        }
+        var typed = TypedGrain.Parse(id, parsed.GetValue(KeyType)) ?? throw new CommandException(
+            ExitCode.WrongUsage, $"{Grain.Name} requires a grain's id in the form TYPE/KEY, such as cart/ada");
+        return new(application, typed, isDryRun);
+    }
+}
 
-        var keys = new ApplicationKeys(application);
-        return new(keys.StatesOf(grain), keys.RemindersOf(grain), keys.CopyMarksOf(grain), isDryRun);
+/// <summary>The grain that an operator has named. Its keys depend on the key type of its class.</summary>
+internal sealed record GrainToRollBack(string Application, TypedGrain Typed, bool IsDryRun)
+{
+    /// <exception cref="CommandException">The ID can mean two grains.</exception>
+    public GrainRollbackRequest Resolve(GrainKeyTypes recorded)
+    {
+        var (grain, keyType) = Typed.Resolve(recorded);
+        var keys = new ApplicationKeys(Application);
+        return new(keys.StatesOf(grain), keys.RemindersOf(grain), keys.CopyMarksOf(grain), IsDryRun) { KeyType = keyType };
     }
 }

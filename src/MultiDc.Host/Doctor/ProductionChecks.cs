@@ -39,7 +39,7 @@ internal static class ProductionChecks
         if (systems.Any(static one => one.ClusterId == MultiDcTopologyOptions.DefaultClusterId))
         {
             yield return Warn(
-                Check.Settings, "The system has the default name, so clients and restores cannot tell it from a test system",
+                Check.Settings, "The system has the default name, so clients cannot tell it from a test system",
                 "A running system cannot be renamed. Set MultiDc:ClusterId for a new one, and restore a backup there");
         }
 
@@ -47,7 +47,7 @@ internal static class ProductionChecks
         {
             yield return Warn(
                 Check.Backups, "A restore of another system's backup can overwrite this system's data",
-                "Set MultiDc:RefuseForeignRestores to true on all silos");
+                "Remove MultiDc:RefuseForeignRestores=false from all silos, or upgrade them");
         }
 
         if (facts.Silos.Any(static silo => silo.Usage.Backups?.KeyIds is ["none", ..]))

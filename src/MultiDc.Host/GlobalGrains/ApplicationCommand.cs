@@ -12,7 +12,13 @@ namespace MultiDc.Host.GlobalGrains;
 
 internal delegate Task<ExitCode> ApplicationWork(ConnectedApplication application, CancellationToken stop);
 
-internal sealed record ConnectedApplication(MultiDcKeyspace Keyspace, string Name, bool IsJson);
+internal sealed record ConnectedApplication(MultiDcKeyspace Keyspace, string Name, bool IsJson)
+{
+    /// <summary>True if the keyspace is the one that <c>multidc app create</c> has named after the application.</summary>
+    public bool HasOwnKeyspace { get; init; }
+
+    public Task<GrainKeyTypes> ReadKeyTypesAsync(CancellationToken stop) => GrainKeyTypes.ReadAsync(Keyspace, Name, stop);
+}
 
 /// <summary>Creates commands that work on the keys of one Orleans application.</summary>
 internal static class ApplicationCommand
@@ -44,7 +50,7 @@ internal static class ApplicationCommand
                         ? null
                         : await FindOwnKeyspaceAsync(connected.Client, applicationName, stop);
                     var store = connected.Client.Keyspace(own ?? keyspaceName).WithTimeout(connected.Timeout);
-                    return await work(new(store, applicationName, connecting.IsJson(parsed)), stop);
+                    return await work(new(store, applicationName, connecting.IsJson(parsed)) { HasOwnKeyspace = own is not null }, stop);
                 }
                 catch (MultiDcRejectedException refusal)
                 {

@@ -4,6 +4,7 @@ using MultiDc.CommandLine;
 using MultiDc.CommandLine.Output;
 using MultiDc.OrleansProviders.GlobalGrains.Core;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
+using MultiDc.OrleansProviders.Queries.Operations;
 using static MultiDc.Host.GlobalGrains.ApplicationCommand;
 
 namespace MultiDc.Host.GlobalGrains;
@@ -13,14 +14,16 @@ internal sealed class GrainsCommand(Surroundings surroundings)
 {
     private const string NoSilo = "no silo of this application runs with UseMultiDcGlobalGrains(). Check its name, and --keyspace";
 
-    private delegate Task<ExitCode> Work(ParseResult parsed, ApplicationOrders orders, bool isJson, CancellationToken stop);
+    private delegate Task<ExitCode> Work(
+        ParseResult parsed, ApplicationOrders orders, ConnectedApplication application, CancellationToken stop);
 
     public Command Create()
     {
-        var grain = new Argument<string>("GRAIN") { Description = "The grain's id as Orleans prints it, such as cart/ann." };
+        var grain = new Argument<string>("GRAIN") { Description = $"The grain's id. {TypedGrain.Forms}" };
+        var keyType = TypedGrain.KeyTypeOption();
         grain.Validators.Add(static given =>
         {
-            if (!GrainId.TryParse(given.GetValueOrDefault<string>(), out _))
+            if (TypedGrain.Parse(given.GetValueOrDefault<string>(), null) is null)
             {
                 given.AddError("a grain's id has the form TYPE/KEY, such as cart/ann");
             }
@@ -32,32 +35,36 @@ internal sealed class GrainsCommand(Surroundings surroundings)
             Arity = ArgumentArity.OneOrMore,
         };
         var types = new Argument<string[]>("TYPES") { Description = "Apply only to these grain types, such as cart. Default: all." };
+        var locate = ApplicationCommand.Create(
+            surroundings, "locate", "Print the cluster and the silo that own a grain. Exits with code 1 if it is not active.",
+            parsed => (application, stop) =>
+                LocateAsync(TypedGrain.Parse(parsed.GetRequiredValue(grain), parsed.GetValue(keyType))!, application, stop));
+        locate.Add(grain);
+        locate.Add(keyType);
         return new("grains", "Inspect and manage an application's global grains, stored state and indexes.")
         {
             Of("list", "List the application's clusters. Exits with code 1 if it has none.", null, ListAsync),
-            Of("locate", "Print the cluster and the silo that own a grain. Exits with code 1 if it is not active.", grain, LocateAsync),
+            locate,
             Order("drain",
                 "Move all global grains out of a cluster, and wait until they have left.", cluster, static orders => orders.DrainAsync),
             Order("open", "Let a drained cluster own grains again.", cluster, static orders => orders.OpenAsync),
-            Order("off", "Turn global grains off, so that each cluster has its own activations during a "
-                + "rollout.", types, static orders => orders.TurnOffAsync),
+            Order("off", "Turn global grains off, so that each cluster has its own activations during a rollout. Exits with code 1 if "
+                + "MultiDc does not know the application.", types, static orders => orders.TurnOffAsync, RequireKnownAsync),
             Order("on", "Turn global grains on after a rollout. Calls are paused briefly.", clusters, static orders => orders.TurnOnAsync),
             new StatesCommand(surroundings).Create(),
             new IndexesCommand(surroundings).Create(),
         };
+    }
 
-        async Task<ExitCode> LocateAsync(ParseResult parsed, ApplicationOrders orders, bool isJson, CancellationToken stop)
+    // A rollout turns global grains off before any silo uses them, so the silos cannot show that a name is mistyped.
+    private static async Task RequireKnownAsync(ConnectedApplication application, CancellationToken stop)
+    {
+        var keyspace = application.Keyspace;
+        var keys = new ClientKeyspace(keyspace).ListAsync($"{application.Name}/", null, stop);
+        if (!application.HasOwnKeyspace && !await keys.AnyAsync(stop))
         {
-            var id = parsed.GetRequiredValue(grain);
-            if (await orders.LocateAsync(GrainId.Parse(id), stop) is not { } owner)
-            {
-                throw new CommandException(ExitCode.KeyNotFound, (await orders.ReadAsync(stop)).Silos.Count == 0
-                    ? NoSilo
-                    : $"no cluster owns {Shown.Quoted(id)}: it is not active, or not global. Orleans calls a class CartGrain 'cart'");
-            }
-
-            WriteOwner(surroundings.Out, owner, isJson);
-            return ExitCode.Done;
+            throw new CommandException(
+                ExitCode.KeyNotFound, $"this application has no keys in keyspace {keyspace.Name}. Check its name, and --keyspace");
         }
     }
 
@@ -73,7 +80,23 @@ internal sealed class GrainsCommand(Surroundings surroundings)
         }
     }
 
-    private async Task<ExitCode> ListAsync(ParseResult parsed, ApplicationOrders orders, bool isJson, CancellationToken stop)
+    private async Task<ExitCode> LocateAsync(TypedGrain typed, ConnectedApplication application, CancellationToken stop)
+    {
+        var orders = new ApplicationOrders(application.Keyspace, application.Name);
+        var meant = typed.Resolve(await application.ReadKeyTypesAsync(stop));
+        if (await orders.LocateAsync(meant.Grain, stop) is not { } owner)
+        {
+            throw new CommandException(ExitCode.KeyNotFound, (await orders.ReadAsync(stop)).Silos.Count == 0
+                ? NoSilo
+                : $"no cluster owns {Shown.Quoted(typed.Text)}: it is not active, or not global. Orleans calls a class CartGrain 'cart'");
+        }
+
+        WriteOwner(surroundings.Out, owner, application.IsJson);
+        return ExitCode.Done;
+    }
+
+    private async Task<ExitCode> ListAsync(
+        ParseResult parsed, ApplicationOrders orders, ConnectedApplication application, CancellationToken stop)
     {
         var view = await orders.ReadAsync(stop);
         var (settings, clusters) = (view.Settings, view.Summarize());
@@ -83,7 +106,7 @@ internal sealed class GrainsCommand(Surroundings surroundings)
         }
 
         string[] warnings = [.. Reachability.FindWarnings(view), .. DeployedClasses.FindAllWarnings(view)];
-        if (isJson)
+        if (application.IsJson)
         {
             var off = settings.Off.Except([GlobalSettings.UntilAgreed]).ToArray();
             JsonLine.Write(
@@ -109,13 +132,15 @@ internal sealed class GrainsCommand(Surroundings surroundings)
     }
 
     private Command Order<T>(
-        string name, string description, Argument<T> argument, Func<ApplicationOrders, Func<T, CancellationToken, Task>> order) =>
-        Of(name, description, argument, async (parsed, orders, isJson, stop) =>
+        string name, string description, Argument<T> argument, Func<ApplicationOrders, Func<T, CancellationToken, Task>> order,
+        Func<ConnectedApplication, CancellationToken, Task>? check = null) =>
+        Of(name, description, argument, async (parsed, orders, application, stop) =>
         {
+            await (check?.Invoke(application, stop) ?? Task.CompletedTask);
             try
             {
                 await order(orders)(parsed.GetValue(argument)!, stop);
-                return await ListAsync(parsed, orders, isJson, stop);
+                return await ListAsync(parsed, orders, application, stop);
             }
             catch (MultiDcException exception) when (exception is not MultiDcRejectedException { IsTransient: false })
             {
@@ -129,7 +154,7 @@ internal sealed class GrainsCommand(Surroundings surroundings)
     {
         var command = ApplicationCommand.Create(
             surroundings, name, description,
-            parsed => (application, stop) => work(parsed, new(application.Keyspace, application.Name), application.IsJson, stop));
+            parsed => (application, stop) => work(parsed, new(application.Keyspace, application.Name), application, stop));
         if (argument is not null)
         {
             command.Add(argument);

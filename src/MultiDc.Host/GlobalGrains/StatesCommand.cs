@@ -3,6 +3,7 @@ using System.Text.Json;
 using MultiDc.CommandLine;
 using MultiDc.CommandLine.Output;
 using MultiDc.OrleansProviders.Queries.Operations;
+using MultiDc.OrleansProviders.Shared;
 using static MultiDc.Host.GlobalGrains.ApplicationCommand;
 
 namespace MultiDc.Host.GlobalGrains;
@@ -25,9 +26,9 @@ internal sealed class StatesCommand(Surroundings surroundings)
         return command;
     }
 
-    private static void WriteJson(Utf8JsonWriter json, InspectedGrain grain)
+    private static void WriteJson(Utf8JsonWriter json, byte[] id, InspectedGrain grain)
     {
-        JsonLine.WriteBytes(json, "id", grain.Id);
+        JsonLine.WriteBytes(json, "id", id);
         if (grain.IsShortened)
         {
             json.WriteBoolean("shortened", true);
@@ -53,7 +54,7 @@ internal sealed class StatesCommand(Surroundings surroundings)
         return (application, stop) =>
         {
             var inspector = new GrainInspector(new ClientKeyspace(application.Keyspace), new(application.Name), surroundings.Time);
-            return named is null ? CountAsync(inspector, application.IsJson, stop) : ListAsync(inspector, named, application.IsJson, stop);
+            return named is null ? CountAsync(inspector, application.IsJson, stop) : ListAsync(inspector, named, application, stop);
         };
     }
 
@@ -79,19 +80,24 @@ internal sealed class StatesCommand(Surroundings surroundings)
     }
 
     // A table would have to hold all rows to align them.
-    private async Task<ExitCode> ListAsync(GrainInspector inspector, string named, bool isJson, CancellationToken stop)
+    private async Task<ExitCode> ListAsync(GrainInspector inspector, string named, ConnectedApplication application, CancellationToken stop)
     {
+        var keyTypes = await application.ReadKeyTypesAsync(stop);
         var hasAny = false;
+        var mayMislead = false;
         await foreach (var grain in inspector.ListGrainsAsync(GrainType.Create(named), null, stop))
         {
             hasAny = true;
-            if (isJson)
+            var stored = ApplicationKeys.GrainOf(grain.Tag);
+            var id = stored is null ? grain.Id : keyTypes.Format(stored.Value);
+            mayMislead |= stored is not null && keyTypes.MayMislead(stored.Value);
+            if (application.IsJson)
             {
-                JsonLine.Write(surroundings.Out, json => WriteJson(json, grain));
+                JsonLine.Write(surroundings.Out, json => WriteJson(json, id, grain));
             }
             else
             {
-                surroundings.Out.WriteLine($"{Shown.Of(grain.Id)}\t{string.Join('\t', grain.States.Select(Safe))}");
+                surroundings.Out.WriteLine($"{Shown.Of(id)}\t{string.Join('\t', grain.States.Select(Safe))}");
             }
         }
 
@@ -99,6 +105,12 @@ internal sealed class StatesCommand(Surroundings surroundings)
         {
             throw new CommandException(
                 ExitCode.KeyNotFound, $"this application has no stored grains of type {Shown.Quoted(named)}. Omit TYPE to list the types");
+        }
+
+        if (mayMislead)
+        {
+            surroundings.Error.WriteLine(
+                "no silo has recorded the key type of this class, so its keys are shown as stored. Integer keys are hexadecimal there");
         }
 
         return ExitCode.Done;

@@ -1,5 +1,7 @@
 using System.CommandLine;
 using System.Security.Cryptography;
+using System.Text.Json;
+using System.Text.Json.Nodes;
 using MultiDc.Backup;
 using MultiDc.Backup.Stores;
 using MultiDc.CommandLine;
@@ -110,6 +112,42 @@ internal sealed class InitCommand(Surroundings surroundings)
         folder.Add($"{own.Name}/appsettings.json", () => SetupFolder.TextOf(SettingsFiles.OfSilo(plan, own, folder.Read(SiloKeyFile))));
     }
 
+    // Null if the folder is that of the same plan. An editor or Git may have changed the file's layout.
+    private static string? DescribeOtherContent(SetupFolder folder, JsonObject wanted)
+    {
+        if (!folder.Has(PlanFile))
+        {
+            return "is not an empty folder";
+        }
+
+        try
+        {
+            var lenient = new JsonDocumentOptions { AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip };
+            var stored = JsonNode.Parse(folder.Read(PlanFile), null, lenient) as JsonObject ?? [];
+            string[] differences =
+            [
+                .. wanted.Where(one => !JsonNode.DeepEquals(stored[one.Key], one.Value))
+                    .Select(one => $"{one.Key} is {Show(stored[one.Key])} instead of {Show(one.Value)}"),
+            ];
+            var listed = string.Join(", and ", differences);
+            return differences is [] ? null : $"contains a system with other settings (in {PlanFile}, {listed})";
+        }
+        catch (Exception exception) when (exception is JsonException or ArgumentException)
+        {
+            return $"has an {PlanFile} that cannot be read ({exception.Message})";
+        }
+
+        static string Show(JsonNode? value) => value?.ToJsonString() ?? "not set";
+    }
+
+    // The operator may have turned the file into any form of YAML.
+    private static bool NamesImage(string values, string image)
+    {
+        var words = values.Split([' ', '\t', '\r', '\n', '"', '\'', ',', '{', '}']);
+        var colon = image.LastIndexOf(':');
+        return words.Contains(image[..colon]) && words.Contains(image[(colon + 1)..]);
+    }
+
     private static CommandException Wrong(string problem) => new(ExitCode.WrongUsage, problem);
 
     private int Run(ParseResult parsed)
@@ -119,11 +157,18 @@ internal sealed class InitCommand(Surroundings surroundings)
         var plan = ReadPlan(parsed, Path.GetFileName(path));
         var values = ReadChartValues(parsed, plan);
         var folder = new SetupFolder(path, surroundings.Time);
-        var record = SetupFolder.TextOf(SettingsFiles.OfPlan(plan));
-        if (!folder.IsEmpty && !(folder.Has(PlanFile) && folder.Read(PlanFile) == record))
+        var record = SettingsFiles.OfPlan(plan);
+        if (!folder.IsEmpty && DescribeOtherContent(folder, record) is { } content)
         {
-            var content = folder.Has(PlanFile) ? $"contains a system with other settings (see {PlanFile})" : "is not an empty folder";
             throw new CommandException(ExitCode.DataFolderUnusable, $"{path} {content}, so nothing was changed. Choose another folder");
+        }
+
+        // An existing file is never replaced, so another image would be ignored.
+        if (values is not null && folder.Has(ValuesFile) && !NamesImage(folder.Read(ValuesFile), parsed.GetValue(helm)!))
+        {
+            throw new CommandException(
+                ExitCode.DataFolderUnusable,
+                $"{folder.PathOf(ValuesFile)} names another image, so nothing was changed. Edit the file, or delete it to write it again");
         }
 
         // Only the first run may write a CA or bootstrap markers. Any file may have been moved away since, so a missing one tells nothing.
@@ -133,7 +178,7 @@ internal sealed class InitCommand(Surroundings surroundings)
         }
 
         var isFirstRun = folder.Has(FirstRunFile);
-        folder.Add(PlanFile, () => record);
+        folder.Add(PlanFile, () => SetupFolder.TextOf(record));
         if (isFirstRun)
         {
             AddSecrets(folder, plan);

@@ -33,7 +33,6 @@ internal static class SettingsFiles
         section["SiloKey"] = siloKey;
         section["DataFolder"] = $"{Here}{DataFolder}";
         section["Access"] = new JsonObject { ["Mode"] = "Enforce", ["Administrators"] = ListOf([SetupFolder.Administrator]) };
-        section["RefuseForeignRestores"] = true;
         section["Keyspaces"] = DescribeKeyspaces();
         if (plan.BackupTo is not null)
         {
@@ -109,7 +108,7 @@ internal static class SettingsFiles
                 : new JsonObject { ["name"] = one.Name, ["gateway"] = one.Gateway })]),
             ["settings"] = new JsonObject
             {
-                ["MultiDc"] = new JsonObject { ["RefuseForeignRestores"] = true, ["Keyspaces"] = DescribeKeyspaces() },
+                ["MultiDc"] = new JsonObject { ["Keyspaces"] = DescribeKeyspaces() },
             },
         };
         if (zones.Count == 0)

@@ -34,7 +34,8 @@ internal sealed class ConsoleStreams : IStreamCatalog
     private static async Task<T> ReadAsync<T>(
         DataReader reader, StreamsRequest request, Func<StreamPages, Task<T>> read, CancellationToken stop)
     {
-        var scanner = new VisitorScanner(reader, reader.OpenToList(request.Keyspace), stop);
+        var keyspace = reader.OpenToList(request.Keyspace);
+        var scanner = new VisitorScanner(reader, keyspace, stop);
         if (request.Application is not { } application || !ApplicationKeys.IsName(application))
         {
             throw DataProblemException.Invalid($"an application's name has 1 to {Names.MaxLength} letters, digits, dots, - and _");
@@ -43,7 +44,9 @@ internal sealed class ConsoleStreams : IStreamCatalog
         try
         {
             var inspector = new StreamInspector(scanner, new(new(application)), reader.Time);
-            return await read(new(inspector, RowsPerPage) { MaxExamined = ExaminedPerPage });
+            var record = await reader.ScanAsync(keyspace, Encoding.UTF8.GetBytes(GrainKeyTypes.KeyOf(application)), null, stop)
+                .FirstOrDefaultAsync(stop);
+            return await read(new(inspector, RowsPerPage) { MaxExamined = ExaminedPerPage, KeyTypes = GrainKeyTypes.Of(record) });
         }
         catch (OrleansException unreadable)
         {

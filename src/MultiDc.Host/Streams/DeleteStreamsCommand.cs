@@ -64,7 +64,7 @@ internal sealed class DeleteStreamsCommand(Surroundings surroundings)
         {
             var inspector = StreamsCommand.InspectorOf(application, surroundings.Time, stop);
             var deletion = new StreamDeletion(application.Keyspace, new(new(application.Name)), inspector);
-            var found = await FindAsync(deletion, name, ofProvider, stop);
+            var found = await FindAsync(deletion, await StreamsCommand.ResolveAsync(inspector, name), ofProvider, stop);
             found.ForEach(one => StreamChanges.Write(surroundings, application, one, Describe(one)));
             var what = Counted.Of(found.Count, "stream");
             if (mustAsk)

@@ -44,8 +44,10 @@ internal sealed class ParkCommand(Surroundings surroundings)
     private async Task<ExitCode> ParkAsync(
         ConnectedApplication application, StreamName stream, Guid? subscription, bool isDryRun, CancellationToken stop)
     {
-        var summary = await StreamsCommand.InspectorOf(application, surroundings.Time, stop).FindAsync(stream)
-            ?? throw StreamsCommand.NoStream(stream);
+        var inspector = StreamsCommand.InspectorOf(application, surroundings.Time, stop);
+        var keyTypes = await application.ReadKeyTypesAsync(stop);
+        stream = await StreamsCommand.ResolveAsync(inspector, stream);
+        var summary = await inspector.FindAsync(stream) ?? throw StreamsCommand.NoStream(stream);
         var parking = new StuckEvents(application.Keyspace, new(new(application.Name)), surroundings.Time)
             .ParkAsync(stream, subscription ?? FindOnlyOneBehind(summary), isDryRun, stop);
         await StreamChanges.RunAsync(parking, "the event may have been parked. Check 'multidc streams parked' before you retry");
@@ -55,7 +57,7 @@ internal sealed class ParkCommand(Surroundings surroundings)
             surroundings.Error.WriteLine("this is a dry run: nothing was parked. Without --dry-run, the result would be:");
         }
 
-        StreamsCommand.WriteParked(surroundings.Out, StreamPages.Show(ParkedSummary.Of(parked)), application.IsJson);
+        StreamsCommand.WriteParked(surroundings.Out, StreamPages.Show(ParkedSummary.Of(parked), keyTypes), application.IsJson);
         return ExitCode.Done;
     }
 }

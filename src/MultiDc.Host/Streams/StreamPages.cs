@@ -1,3 +1,4 @@
+using System.Text;
 using MultiDc.OrleansStreams.Core;
 using MultiDc.OrleansStreams.Operations;
 using MultiDc.Web.Console.Data;
@@ -10,12 +11,28 @@ internal sealed class StreamPages(StreamInspector inspector, int limit)
     /// <summary>A page also ends when the search has read this many streams and subscriptions.</summary>
     public long MaxExamined { get; init; } = long.MaxValue;
 
-    public static ShownParkedEvent Show(ParkedSummary parked)
+    /// <summary>Decides how the keys of consumers are shown.</summary>
+    public GrainKeyTypes KeyTypes { get; init; } = GrainKeyTypes.Unknown;
+
+    /// <summary>A consumer as TYPE:KEY, with its key as the application writes it.</summary>
+    public static string ShowConsumer(string consumer, GrainKeyTypes keyTypes)
+    {
+        // Escaping changes neither numbers nor GUIDs, so the escaped key can be converted as it is.
+        if (consumer.Split(':') is not [var type, var key] || keyTypes.TypeOf(GrainType.Create(type)) is not { } keyType)
+        {
+            return consumer;
+        }
+
+        var shown = Encoding.UTF8.GetString(GrainKeyTypes.Format(GrainId.Create(type, key), keyType));
+        return $"{type}:{shown[(type.Length + 1)..]}";
+    }
+
+    public static ShownParkedEvent Show(ParkedSummary parked, GrainKeyTypes keyTypes)
     {
         var one = parked.Header;
         return new(
-            one.Stream, $"{one.Position}", $"{one.Subscription}", one.Consumer, DateTimeOffset.FromUnixTimeMilliseconds(one.At), one.Error,
-            parked.Type, parked.Content);
+            one.Stream, $"{one.Position}", $"{one.Subscription}", ShowConsumer(one.Consumer, keyTypes),
+            DateTimeOffset.FromUnixTimeMilliseconds(one.At), one.Error, parked.Type, parked.Content);
     }
 
     public async Task<StreamPage> ListAsync(StreamName? after, bool onlyBehind)
@@ -66,10 +83,11 @@ internal sealed class StreamPages(StreamInspector inspector, int limit)
     public async Task<ParkedPage> ListParkedAsync(StreamName? stream, Guid? subscription, string? after)
     {
         var found = await inspector.ListParkedAsync(stream, subscription, after).Take(limit + 1).ToListAsync();
-        return new([.. found.Take(limit).Select(Show)], found.Count > limit ? inspector.KeyOf(found[limit - 1].Header) : null);
+        ShownParkedEvent[] rows = [.. found.Take(limit).Select(one => Show(one, KeyTypes))];
+        return new(rows, found.Count > limit ? inspector.KeyOf(found[limit - 1].Header) : null);
     }
 
-    private static ShownSubscription Show(SubscriptionSummary one, TimeSpan lag) => new(
-        $"{one.Subscriber.Id}", one.Subscriber.Consumer, one.Kind, one.Subscriber.Cluster, one.Record.IsAbsent, one.Backlog,
-        lag.TotalSeconds, one.Parked);
+    private ShownSubscription Show(SubscriptionSummary one, TimeSpan lag) => new(
+        $"{one.Subscriber.Id}", ShowConsumer(one.Subscriber.Consumer, KeyTypes), one.Kind, one.Subscriber.Cluster, one.Record.IsAbsent,
+        one.Backlog, lag.TotalSeconds, one.Parked);
 }

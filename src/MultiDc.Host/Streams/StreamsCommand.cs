@@ -31,6 +31,22 @@ internal sealed class StreamsCommand(Surroundings surroundings)
         }
     }
 
+    /// <summary>Finds a stream with a GUID key, which Orleans stores without dashes. A name as it is listed comes first.</summary>
+    public static async Task<StreamName> ResolveAsync(StreamInspector inspector, StreamName typed)
+    {
+        if (!Guid.TryParseExact(typed.Text.Split(':')[^1], "D", out var guid) || await inspector.FindAsync(typed) is not null)
+        {
+            return typed;
+        }
+
+        var ofGuid = StreamName.Of(typed.Provider, StreamId.Create(typed.Id.GetNamespace(), guid));
+        return await inspector.FindAsync(ofGuid) is null ? typed : ofGuid;
+    }
+
+    /// <inheritdoc cref="ResolveAsync(StreamInspector, StreamName)"/>
+    public static async Task<StreamName?> ResolveAsync(StreamInspector inspector, StreamName? typed) =>
+        typed is { } name ? await ResolveAsync(inspector, name) : null;
+
     public Command Create() => new("streams", "Inspect an application's Orleans streams, handle parked events, and clean up.")
     {
         CreateList(),
@@ -153,7 +169,9 @@ internal sealed class StreamsCommand(Surroundings surroundings)
 
     private ApplicationWork ListSubscriptions(StreamName stream, Guid? after, bool onlyBehind, int limit) => async (application, stop) =>
     {
-        var pages = new StreamPages(InspectorOf(application, surroundings.Time, stop), limit);
+        var inspector = InspectorOf(application, surroundings.Time, stop);
+        var pages = new StreamPages(inspector, limit) { KeyTypes = await application.ReadKeyTypesAsync(stop) };
+        stream = await ResolveAsync(inspector, stream);
         var page = await pages.ListSubscriptionsAsync(stream, after?.ToString(), onlyBehind) ?? throw NoStream(stream);
         string[] head = ["SUBSCRIPTION", "KIND", "ABSENT", "BACKLOG", "LAG", "PARKED", "CLUSTER", "CONSUMER"];
         WritePage(application.IsJson, head, page.Subscriptions, CellsOf, page.Next);
@@ -163,7 +181,9 @@ internal sealed class StreamsCommand(Surroundings surroundings)
     private ApplicationWork ListParked(StreamName? stream, Guid? subscription, int limit) => async (application, stop) =>
     {
         var inspector = InspectorOf(application, surroundings.Time, stop);
-        var page = await new StreamPages(inspector, limit).ListParkedAsync(stream, subscription, null);
+        var pages = new StreamPages(inspector, limit) { KeyTypes = await application.ReadKeyTypesAsync(stop) };
+        stream = await ResolveAsync(inspector, stream);
+        var page = await pages.ListParkedAsync(stream, subscription, null);
         foreach (var parked in page.Events)
         {
             WriteParked(surroundings.Out, parked, application.IsJson);

@@ -92,6 +92,7 @@ internal sealed class UnparkCommand(Surroundings surroundings)
     private async Task<List<ParkedKey>> SelectAsync(ConnectedApplication application, Target target, CancellationToken stop)
     {
         var inspector = StreamsCommand.InspectorOf(application, surroundings.Time, stop);
+        target = target with { Stream = await StreamsCommand.ResolveAsync(inspector, target.Stream) };
         var found = await inspector.ListParkedKeysAsync(target.Stream, target.Subscription)
             .Where(one => target.Token is null || one.Position == target.Token).ToListAsync(stop);
         if (found.Count == 0)

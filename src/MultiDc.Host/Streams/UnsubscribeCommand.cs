@@ -35,7 +35,7 @@ internal sealed class UnsubscribeCommand(Surroundings surroundings)
     public Command Create()
     {
         const string Description = "Permanently remove the subscriptions that meet all given criteria. Their undelivered events are no "
-            + "longer kept for them. Parked events stay.";
+            + "longer kept for them. Parked events stay. Without --absent, exits with code 1 if none matches.";
         subscription.Description = "Only this subscription of the stream.";
         var command = ApplicationCommand.Create(surroundings, "unsubscribe", Description, Prepare);
         command.Add(stream);
@@ -83,6 +83,8 @@ internal sealed class UnsubscribeCommand(Surroundings surroundings)
 
         var inspector = StreamsCommand.InspectorOf(application, surroundings.Time, stop);
         var removal = new SubscriptionRemoval(application.Keyspace, new(new(application.Name)), inspector, surroundings.Time);
+        var keyTypes = await application.ReadKeyTypesAsync(stop);
+        choice = choice with { Stream = await StreamsCommand.ResolveAsync(inspector, choice.Stream) };
         var plan = await removal.PlanAsync(choice, view);
         var isEmpty = plan is { Subscriptions: [], ConsumerKeys: [] };
         if (isEmpty)
@@ -90,9 +92,11 @@ internal sealed class UnsubscribeCommand(Surroundings surroundings)
             await StreamsCommand.RequireExistenceAsync(inspector, choice.Stream);
         }
 
-        if (isEmpty && plan.Kept == 0 && choice.Class is not null)
+        // After a mistyped name, the subscriptions that were meant would keep their events for ever.
+        if (isEmpty && plan.Kept == 0 && !choice.OnlyAbsent)
         {
-            surroundings.Error.WriteLine("no subscription matches. --class takes the grain type, such as cart for the class CartGrain");
+            var hint = choice.Class is null ? "" : ". --class takes the grain type, such as cart for the class CartGrain";
+            throw new CommandException(ExitCode.KeyNotFound, $"no subscription matches{hint}");
         }
 
         if (choice.RetiresClass && view.ConsumerHostsOf(GrainType.Create(choice.Class!)).Any())
@@ -100,7 +104,7 @@ internal sealed class UnsubscribeCommand(Surroundings surroundings)
             surroundings.Error.WriteLine("the class is still running, so only its absent implicit subscriptions are removed");
         }
 
-        plan.Subscriptions.ForEach(one => Write(application, one));
+        plan.Subscriptions.ForEach(one => Write(application, one, StreamPages.ShowConsumer(one.Subscriber.Consumer, keyTypes)));
         if (mustAsk && !isEmpty)
         {
             await StreamChanges.ConfirmAsync(surroundings, $"removes {Describe(choice, view, plan)}", stop);
@@ -121,8 +125,7 @@ internal sealed class UnsubscribeCommand(Surroundings surroundings)
                 + "attribute from all silos, and then use --class without other criteria");
     }
 
-    private void Write(ConnectedApplication application, SubscriptionSummary one) => StreamChanges.Write(
-        surroundings, application, new { one.Head.Stream, Subscription = $"{one.Subscriber.Id}", one.Subscriber.Consumer, one.Backlog },
-        $"{Shown.Argument(one.Head.Stream)} {one.Subscriber.Id}: {Safe(one.Subscriber.Consumer)}, "
-            + Counted.Of(one.Backlog, "undelivered event"));
+    private void Write(ConnectedApplication application, SubscriptionSummary one, string consumer) => StreamChanges.Write(
+        surroundings, application, new { one.Head.Stream, Subscription = $"{one.Subscriber.Id}", Consumer = consumer, one.Backlog },
+        $"{Shown.Argument(one.Head.Stream)} {one.Subscriber.Id}: {Safe(consumer)}, {Counted.Of(one.Backlog, "undelivered event")}");
 }

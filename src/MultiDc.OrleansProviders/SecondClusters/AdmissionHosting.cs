@@ -15,6 +15,7 @@ internal static class AdmissionHosting
     {
         services.TryAddSingleton<ClusterAdmission>();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, Lifecycle>());
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, KeyTypeRecorder>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IConfigureGrainContextProvider, Gates>());
         if (hasGlobalGrains)
         {

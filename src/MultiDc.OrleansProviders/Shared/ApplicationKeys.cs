@@ -53,6 +53,9 @@ internal sealed class ApplicationKeys(string application)
     /// <summary>Exists for a day after a silo began to search for unused parts.</summary>
     public string LastSearch => $"{application}/searched";
 
+    /// <summary>Which grain classes have strings, integers or GUIDs as keys.</summary>
+    public string KeyTypes => GrainKeyTypes.KeyOf(application);
+
     public static bool IsName(string application) => application.Length is > 0 and <= Names.MaxLength
         && application.All(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_');
 

@@ -89,10 +89,10 @@ public sealed class MultiDcOptions : MultiDcTopologyOptions
     public bool AvoidDegradedSilos { get; set; } = true;
 
     /// <summary>
-    /// Whether a restore must name the system of its backup with <c>--from-system</c> before a backup with another <c>ClusterId</c> may
-    /// change live keys or permissions. Set it on all silos of a production system. Default: false.
+    /// Whether a restore must name the system of its backup with <c>--from-system</c> before the backup of another system may change
+    /// live keys or permissions. It is off only if it is false on all silos. Default: true.
     /// </summary>
-    public bool RefuseForeignRestores { get; set; }
+    public bool RefuseForeignRestores { get; set; } = true;
 
     /// <summary>
     /// True if leaders may serve linearizable reads under a lease, without asking a quorum each time. That saves a round trip between

@@ -54,7 +54,7 @@ public sealed class ForeignRestoreTests : IAsyncLifetime, IDisposable
     [InlineData(Kind.Overwrite, "order/test")]
     [InlineData(Kind.MissingOnly, "order/1 order/test")]
     [InlineData(Kind.DryRun, "order/1")]
-    public async Task Without_the_setting_the_restore_runs_and_names_both_systems(Kind kind, string keys)
+    public async Task With_the_setting_off_the_restore_runs_and_names_both_systems(Kind kind, string keys)
     {
         await RestoreAsync(kind);
 

@@ -47,7 +47,8 @@ public sealed class NewestBackupTests : IAsyncLifetime, IDisposable
             Assert.Contains($"BackupId {own} ", message, StringComparison.Ordinal);
             Assert.Contains("ClusterId 'staging'", message, StringComparison.Ordinal);
         });
-        await backups.RestoreAsync(new() { Overwrite = true, AllowLowerRevisions = true, BackupId = backups.Newest.Id });
+        await backups.RestoreAsync(
+            new() { Overwrite = true, AllowLowerRevisions = true, BackupId = backups.Newest.Id, FromSystem = "staging" });
         Assert.Equal(["test"], system.StateOf("orders").Keys);
     }
 
@@ -55,7 +56,7 @@ public sealed class NewestBackupTests : IAsyncLifetime, IDisposable
     public async Task A_folder_of_one_other_system_leaves_nothing_to_choose()
     {
         await BackUpStagingAsync();
-        await backups.RestoreAsync(new() { Overwrite = true, AllowLowerRevisions = true });
+        await backups.RestoreAsync(new() { Overwrite = true, AllowLowerRevisions = true, FromSystem = "staging" });
         Assert.Equal(["test"], system.StateOf("orders").Keys);
     }
 

@@ -183,7 +183,9 @@ public sealed class BackupCommandTests : IAsyncLifetime, IDisposable
         Assert.Contains($"--backup {Id} ", error);
         Assert.Contains("ClusterId 'staging'", error);
         Assert.Contains("\tClusterId 'staging'", await run.DoAsync("list"));
-        await run.DoAsync("restore", "--overwrite", "--allow-lower-revisions", "--backup", run.Newest.Id);
+        string[] named = ["--overwrite", "--allow-lower-revisions", "--backup", run.Newest.Id];
+        Assert.Equal(2, (await run.RunAsync("restore", named)).ExitCode);
+        await run.DoAsync("restore", [.. named, "--from-system", "staging"]);
         Assert.Equal(["test"], Orders.Keys);
     }
 
@@ -261,6 +263,43 @@ public sealed class BackupCommandTests : IAsyncLifetime, IDisposable
         Assert.Equal("1:paid", Orders[state]);
         Assert.Contains("3 keys written and 1 deleted", await run.DoAsync("restore", rollback));
         Assert.Equal("1:unpaid", Orders[state]);
+    }
+
+    // Orleans stores the integer keys 42 and 66 as 2A and 42.
+    [Theory]
+    [InlineData("integer", "order/42", "2A")]
+    [InlineData("integer", "order/66", "42")]
+    [InlineData("integer", "order/2A", "2A")]
+    [InlineData("string", "order/42", "42")]
+    [InlineData(null, "order/42 --key-type integer", "2A")]
+    [InlineData(null, "order/42", null)]
+    public async Task A_rollback_changes_the_grain_that_is_meant_or_shows_both_readings(string? recorded, string typed, string? stored)
+    {
+        string[] states = ["shop/state/{order/2A}/order", "shop/state/{order/42}/order"];
+        Put("1:saved", states);
+        Put(recorded is null ? null : $$"""1:{"order":"{{recorded}}"}""", "shop/keytypes");
+        await run.DoAsync("create");
+        Put("1:changed", states);
+
+        var (exitCode, output, error) = await run.RunAsync("restore", ["--application", "shop", "--grain", .. typed.Split(' ')]);
+
+        Assert.Equal(stored is null ? [] : [$"shop/state/{{order/{stored}}}/order"], states.Where(key => Orders[key] == "1:saved"));
+        Assert.Equal(stored is null ? 2 : 0, exitCode);
+        Assert.Contains(
+            stored is null ? "the string '42' (stored as 'order/42'), or the integer '42' (stored as 'order/2A')"
+                : $"grain 'order/{(typed == "order/66" ? 66 : 42)}' of 'shop' was rolled back",
+            output + error);
+    }
+
+    [Fact]
+    public async Task Files_of_other_programs_are_no_backups_and_a_renamed_backup_is_never_the_newest()
+    {
+        await run.DoAsync("create");
+        File.Copy(run.Folder.ManifestOf(Id), run.Folder.ManifestOf("kept"));
+        await File.WriteAllBytesAsync(run.Folder.ManifestOf($"._{Id}"), [0, 5, 22, 7]);
+
+        Assert.Equal(0, (await run.RunAsync("list", [])).ExitCode);
+        Assert.Equal(["kept", Id], run.Folder.List());
     }
 
     private void Put(string? value, params string[] keys) => Array.ForEach(keys, key => system.Put("orders", key, value));

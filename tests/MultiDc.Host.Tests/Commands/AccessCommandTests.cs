@@ -32,6 +32,21 @@ public sealed class AccessCommandTests
     }
 
     [Fact]
+    public async Task A_revocation_that_finds_no_permission_exits_with_1()
+    {
+        operators.Answers[East] = static () => new OperatorReply(null, false);
+        Assert.Equal(1, (await command.RunAsync("access", "revoke", "shpo")).ExitCode);
+        Assert.Equal(0, (await command.RunAsync("access", "grant", "shop", "read", "*")).ExitCode);
+    }
+
+    [Fact]
+    public async Task An_empty_prefix_grants_nothing()
+    {
+        Assert.Equal(2, (await command.RunAsync("access", "grant", "shop", "write", "orders", "--prefix", "")).ExitCode);
+        Assert.Empty(operators.Asked);
+    }
+
+    [Fact]
     public async Task A_revocation_that_leaves_access_says_so_and_ends_with_8()
     {
         operators.Answers[East] = static () => new OperatorReply(null, true) { Warning = "'shop' still has access" };

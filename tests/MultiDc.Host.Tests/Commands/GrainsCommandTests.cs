@@ -26,6 +26,9 @@ public sealed class GrainsCommandTests
     [InlineData("list mart --json", 0, """],"warnings":\[".+cart.+ differs"]}""")]
     [InlineData("locate mart cart/ann --json", 0, """{"cluster":"eu.*","silo":"a","relay":"r"}""")]
     [InlineData("locate mart cart/bob", 1, "no cluster owns 'cart/bob'")]
+    [InlineData("locate mart order/42", 0, "silo a")]
+    [InlineData("locate mart order/42 --key-type string", 1, "no cluster owns")]
+    [InlineData("locate mart cart/42", 2, "the string '42' .* or the integer '42' .*--key-type")]
     [InlineData("locate mart ann", 2, "TYPE/KEY")]
     [InlineData("locate marts cart/ann", 1, "no silo of this application")]
     [InlineData("list marts", 1, "no silo of this application")]
@@ -39,6 +42,9 @@ public sealed class GrainsCommandTests
     {
         using var store = new InMemoryMultiDc();
         await AddApplicationAsync(store.Client.Keyspace("default"));
+        await store.Client.PutAsync("default", "new/state/{cart/ann}/cart", "1:{}");
+        await store.Client.PutAsync("default", "mart/keytypes", """1:{"order":"integer"}""");
+        await store.Client.PutAsync("default", "mart/owners/{order/2A}", $$"""1:{"silo":"7","activation":"{{Guid.Empty}}"}""");
         var ended = await new CommandRun(new()) { OtherClient = store.Client }.RunAsync(["grains", .. line.Split(' ')]);
         Assert.Matches(pattern, ended.Out + ended.Error);
         Assert.DoesNotContain('\e', ended.Out + ended.Error);

@@ -72,6 +72,25 @@ public sealed class StreamsCommandTests : IDisposable
         Assert.Equal(Math.Sign(queued), await Keyspace.CountAsync("post/streams/scan"));
     }
 
+    [Fact]
+    public async Task Keys_are_typed_and_shown_as_the_application_writes_them()
+    {
+        const string Stream = "0f8fad5b-d9cb-469f-a165-70867728950e";
+        await Task.WhenAll(Create("2A", $"{new Guid(Stream):N}").Select(one => Keyspace.PutAsync(one.Key, one.Value)));
+        await Keyspace.PutAsync("post/keytypes", """1:{"cart":"integer"}""");
+        var run = new CommandRun(new()) { OtherClient = store.Client };
+
+        foreach (var line in new[] { "list post events:orders:b", "parked post", "unsubscribe post --absent --dry-run" })
+        {
+            var shown = (await run.RunAsync(["streams", .. line.Split(' ')])).Out;
+            Assert.Contains("cart:42", shown, StringComparison.Ordinal);
+            Assert.DoesNotContain("cart:2A", shown, StringComparison.Ordinal);
+        }
+
+        Assert.Equal(0, (await run.RunAsync("streams", "delete", "post", $"events:orders:{Stream}", "--yes")).ExitCode);
+        Assert.Equal(0, await Keyspace.CountAsync("post/streams/heads/{multidc.stream/events:orders:0f8f"));
+    }
+
     [Theory]
     [InlineData("unsubscribe post --yes", 2, "select the subscriptions")]
     [InlineData("unsubscribe post events:orders:b --yes", 2, "select the subscriptions")]
@@ -79,7 +98,8 @@ public sealed class StreamsCommandTests : IDisposable
     [InlineData("unsubscribe post --absent", 2, "give --yes")]
     [InlineData("unsubscribe post --cluster eu --yes", 3, "no silo is running")]
     [InlineData("unsubscribe post --class cart --dry-run", 0, "3 undelivered events\n.*\nwould remove 2 subscriptions and the record")]
-    [InlineData("unsubscribe post --class other --yes", 0, "removed 0 subscriptions\n.*takes the grain type")]
+    [InlineData("unsubscribe post --class other --yes", 1, "no subscription matches.*takes the grain type")]
+    [InlineData($"unsubscribe post events:orders:b --subscription {Gone} --yes", 1, "no subscription matches")]
     [InlineData($"unsubscribe post events:orders:b --subscription {Second} --yes", 3, "kept 1 implicit subscription")]
     [InlineData($"unsubscribe post events:orders:b --subscription {First} --yes", 0, "removed 1 subscription\n", 4)]
     [InlineData("unsubscribe post --class cart --cluster eu --yes", 0, $"^events:orders:b {First}", 4)]

@@ -60,7 +60,7 @@ public sealed class EveryCommandTests
         new("grains locate mart cart/ann", Says: "eu"),
         new("grains drain mart us"),
         new("grains open mart asia", 3, "no silo of cluster"),
-        new("grains off new"),
+        new("grains off post"),
         new("grains on mart asia", 3, "no silo of cluster"),
         new("grains states mart", Says: "cart"),
         new("grains states mart cart", Says: "cart/ann"),

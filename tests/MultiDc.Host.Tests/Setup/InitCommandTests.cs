@@ -118,6 +118,21 @@ public sealed class InitCommandTests : IDisposable
         void MoveAway(params string[] names) => Array.ForEach(names, name => Directory.Delete(Path.Combine(Root, name), recursive: true));
     }
 
+    [Fact]
+    public async Task A_repeated_command_compares_the_values_of_its_plan_and_names_the_difference()
+    {
+        await InitAsync("--helm", "multidc:7");
+        var plan = Path.Combine(Root, "init.json");
+        File.WriteAllText(plan, File.ReadAllText(plan).ReplaceLineEndings("\r\n").Replace("  ", "\t", StringComparison.Ordinal));
+
+        var same = await command.RunAsync(["init", Root, .. Three, "--helm", "multidc:7"]);
+        var otherBackups = await command.RunAsync(["init", Root, .. Three, "--backup-to", "s3://backups/prod"]);
+        var otherImage = await command.RunAsync(["init", Root, .. Three, "--helm", "multidc:8"]);
+
+        Assert.Equal((0, 73, 73), (same.ExitCode, otherBackups.ExitCode, otherImage.ExitCode));
+        Assert.Contains("backupTo is not set instead of \"s3://backups/prod\"", otherBackups.Error, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(true, "contains a system with other settings")]
     [InlineData(false, "is not an empty folder")]

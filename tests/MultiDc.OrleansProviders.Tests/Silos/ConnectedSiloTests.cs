@@ -63,7 +63,20 @@ public sealed class ConnectedSiloTests : ProviderTests
 
         await others[1].Grain("ada").ForgetAsync();
         var keys = await KeysAsync();
-        Assert.Equal(["default/ticks"], keys.Where(static key => !key.StartsWith("default/running/", StringComparison.Ordinal)));
+        Assert.Equal(
+            ["default/keytypes", "default/ticks"], keys.Where(static key => !key.StartsWith("default/running/", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public async Task A_silo_records_the_key_types_of_its_classes_beside_those_of_other_silos()
+    {
+        await Keyspace.PutAsync("default/keytypes", """1:{"retired":"integer"}""");
+
+        await using var berlin = await StartAsync(new());
+
+        var recorded = await GrainKeyTypes.ReadAsync(Keyspace, "default", default);
+        Assert.Equal(GrainKeyType.Integer, recorded.TypeOf(GrainType.Create("retired")));
+        Assert.Equal(GrainKeyType.String, recorded.TypeOf(berlin.Grain("ada").GetGrainId().Type));
     }
 
     [Fact]

@@ -40,6 +40,7 @@ public sealed class KeyKindTests
         ("GlobalSettings", Application.GlobalSettings, OrleansKeyKind.Ordinary),
         ("ScanRequest", Streams.ScanRequest, OrleansKeyKind.Ordinary),
         ("LastSearch", Application.LastSearch, OrleansKeyKind.Owned),
+        ("KeyTypes", Application.KeyTypes, OrleansKeyKind.Owned),
         ("OpenUpload", ApplicationKeys.OpenUpload(Parts), OrleansKeyKind.Owned),
         ("HolderOf", ApplicationKeys.HolderOf(State), OrleansKeyKind.Owned),
         ("UploadOf", Application.UploadOf(Parts), OrleansKeyKind.Owned),

@@ -68,7 +68,7 @@ public sealed partial class ChartTests
             option == "--zones" ? "" : "only=east");
 
         Assert.Contains("multidc:7", rendered);
-        Assert.Contains("RefuseForeignRestores", rendered);
+        Assert.Contains("HasFollowerCommits", rendered);
         Assert.Contains(option == "--zones" ? "\"topology.kubernetes.io/zone\":\"c\"" : "west.example.com:30000", rendered);
     }
 

@@ -40,6 +40,12 @@ internal static class AccessCommand
         { user, right, keyspace, prefix };
         return command.Connected(surroundings, parsed =>
         {
+            // A script's unset variable must not grant the whole keyspace.
+            if (parsed.GetValue(prefix) is "")
+            {
+                throw new CommandException(ExitCode.WrongUsage, "--prefix is empty. Omit it to grant the permission for all keys");
+            }
+
             var role = new AccessRole(
                 parsed.GetRequiredValue(user), parsed.GetRequiredValue(keyspace), parsed.GetValue(prefix) ?? "",
                 Rights[parsed.GetRequiredValue(right)]);
@@ -50,7 +56,8 @@ internal static class AccessCommand
 
             return async (work, cancellationToken) =>
             {
-                var exitCode = await ChangeAsync(work, role.User, grain => grain.GrantAsync(role), cancellationToken).ConfigureAwait(false);
+                var reply = await ChangeAsync(work, role.User, grain => grain.GrantAsync(role), cancellationToken).ConfigureAwait(false);
+                var exitCode = ExitCodeOf(reply);
                 if (exitCode == ExitCode.Done && role.Keyspace != AccessRole.AllKeyspaces
                     && await work.Client.ListKeyspacesAsync(cancellationToken).ConfigureAwait(false) is { } keyspaces
                     && keyspaces.All(one => one.Name != role.Keyspace))
@@ -78,12 +85,21 @@ internal static class AccessCommand
         var command = new Command(
             "revoke",
             "Revoke permissions from a user. Without a keyspace or prefix, also delete the user's tokens. The change reaches all silos "
-            + "within a few seconds. Exits with code 8 if the user still has access through other roles.")
+            + "within a few seconds. Exits with code 8 if the user still has access through other roles, and otherwise with code 1 if "
+            + "there was nothing to revoke.")
         { user, keyspace, prefix };
         return command.Connected(surroundings, parsed =>
         {
             var (name, of, exactly) = (parsed.GetRequiredValue(user), parsed.GetValue(keyspace), parsed.GetValue(prefix));
-            return (work, cancellationToken) => ChangeAsync(work, name, grain => grain.RevokeAsync(name, of, exactly), cancellationToken);
+            return async (work, cancellationToken) =>
+            {
+                var reply = await ChangeAsync(work, name, grain => grain.RevokeAsync(name, of, exactly), cancellationToken)
+                    .ConfigureAwait(false);
+
+                // After a mistyped name, the user who was meant still has access.
+                return reply is not { Failure: null, Warning: null, HasChanged: false } ? ExitCodeOf(reply) : throw new CommandException(
+                    ExitCode.KeyNotFound, $"{Shown.Quoted(name)} has no such permission. 'multidc access list' prints all");
+            };
         });
     }
 
@@ -110,12 +126,17 @@ internal static class AccessCommand
         bool isRead = false)
         where TReply : class => AccessRequest.Of(work.Links, ask, failureOf, failed, isRead);
 
-    private static async Task<ExitCode> ChangeAsync(
+    private static async Task<OperatorReply> ChangeAsync(
         ClientWork work, string user, Func<IAccessGrain, Task<OperatorReply>> ask, CancellationToken cancellationToken)
     {
         var reply = await RequestOf(work, ask, static reply => reply.Failure, static failure => new(failure, false))
             .SendAsync(work, cancellationToken).ConfigureAwait(false);
         work.Results.RightsChanged(user, reply);
+        return reply;
+    }
+
+    private static ExitCode ExitCodeOf(OperatorReply reply)
+    {
         if (reply.Failure is { } failure)
         {
             return CommandOutcomes.ExitCodeOf(failure);

@@ -9,8 +9,8 @@ namespace MultiDc.CommandLine.Commands;
 internal static class DeleteCommand
 {
     private const string Description = """
-        Delete a key, or all keys with a prefix. Deleting a key that does not exist is not an error. With --prefix, the command shows the
-        number of keys and asks for confirmation. When it is not run in a terminal, --prefix requires --yes.
+        Delete a key, or all keys with a prefix. Deleting a key that does not exist is not an error. With --prefix or --all, the command
+        shows the number of keys and asks for confirmation. When it is not run in a terminal, these options require --yes.
         """;
 
     private static readonly TimeSpan ProgressPeriod = TimeSpan.FromMilliseconds(250);
@@ -24,25 +24,37 @@ internal static class DeleteCommand
         };
         var prefix = new Option<string?>("--prefix", "-p")
         {
-            Description = "Delete all keys that begin with this prefix, instead of a single KEY. Use '' to delete all keys.",
+            Description = "Delete all keys that begin with this prefix, instead of a single KEY.",
             HelpName = "prefix",
         };
+        var all = new Option<bool>("--all") { Description = "Delete all keys of the keyspace." };
         var yes = new Option<bool>("--yes", "-y") { Description = "Do not ask for confirmation." };
         var keyspace = ClientCommand.KeyspaceOption();
         var session = ReadLevelOption.CreateSession();
-        var command = new Command("delete", Description) { key, prefix, yes, keyspace, session };
+        var command = new Command("delete", Description) { key, prefix, all, yes, keyspace, session };
         command.Validators.Add(result =>
         {
-            if (result.GetResult(key) is { Tokens.Count: > 0 } == result.GetResult(prefix) is { Implicit: false })
+            bool[] targets =
+            [
+                result.GetResult(key) is { Tokens.Count: > 0 }, result.GetResult(prefix) is { Implicit: false }, result.GetValue(all),
+            ];
+            if (targets.Count(static isGiven => isGiven) != 1)
             {
-                result.AddError("delete needs either a KEY or --prefix");
+                result.AddError("delete needs either a KEY or --prefix, or --all for all keys");
             }
         });
         return command.Connected(surroundings, parsed =>
         {
             var space = parsed.GetRequiredValue(keyspace);
             var own = parsed.GetValue(session);
-            if (parsed.GetValue(prefix) is not { } beginning)
+
+            // A script's unset variable must not select all keys. A person sees their number first.
+            if (parsed.GetValue(prefix) is "" && parsed.GetValue(yes))
+            {
+                throw new CommandException(ExitCode.WrongUsage, "--prefix is empty. To delete all keys of the keyspace, use --all");
+            }
+
+            if ((parsed.GetValue(all) ? "" : parsed.GetValue(prefix)) is not { } beginning)
             {
                 return (work, cancellationToken) => DeleteAsync(work, space, parsed.GetValue(key)!, own, cancellationToken);
             }
