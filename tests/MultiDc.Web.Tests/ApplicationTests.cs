@@ -82,7 +82,8 @@ public sealed class ApplicationTests
 
             // Only multidc run has the doctor and knows the records of services.
             Assert.Equal(
-                """200 {"at":null,"findings":[],"unchecked":[],"command":"multidc doctor"}""", await ReadAsync(http, "multidc/api/doctor"));
+                """200 {"at":null,"findings":[],"unchecked":[],"command":"multidc doctor","omitted":0}""",
+                await ReadAsync(http, "multidc/api/doctor"));
             using var services = await http.PostAsync("shown/multidc/api/services", new StringContent("{}", null, "application/json"));
             Assert.Contains("multidc services", await services.Content.ReadAsStringAsync(), StringComparison.Ordinal);
             using var found = await http.PostAsync("shown/multidc/api/applications", new StringContent("{}", null, "application/json"));

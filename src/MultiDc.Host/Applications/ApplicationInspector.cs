@@ -5,6 +5,8 @@ using MultiDc.OrleansProviders.Clustering;
 using MultiDc.OrleansProviders.GlobalGrains.Core;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
 using MultiDc.OrleansProviders.Queries.Core;
+using MultiDc.OrleansProviders.Queries.Operations;
+using MultiDc.OrleansProviders.Shared;
 using MultiDc.Ring;
 using MultiDc.Web.Console.Data;
 
@@ -49,17 +51,24 @@ internal sealed class ApplicationInspector : IApplicationInspector
     public async Task<GrainPage> LocateAsync(DataReader reader, GrainsRequest request, CancellationToken cancellationToken)
     {
         var records = VisitorRecords.Open(reader, request.Keyspace, request.Application, cancellationToken);
-        List<GrainId> grains = request.Grain is null ? await records.ListClaimedAsync(ExaminedGrains) : [ParseGrain(request.Grain)];
+        var names = await records.ReadNamesAsync();
+        var tags = request.Grain is null ? await records.ListClaimedAsync(ExaminedGrains) : names.Read(request.Grain);
         try
         {
             // The view comes last, so it has the silo of every claim whose lease has not ended.
-            var claims = await Task.WhenAll(grains.Select(records.ReadClaimAsync));
+            var claims = await Task.WhenAll(tags.Select(records.ReadClaimAsync));
             var view = await records.ReadViewAsync();
-            var listed = grains.Select((id, i) => (Id: id, Owner: FindOwner(view, claims[i])))
+            var listed = tags.Select((tag, i) => (Tag: tag, Owner: FindOwner(view, claims[i])))
                 .OrderBy(static grain => grain.Owner is null).Take(ListedGrains);
-            var located = await Task.WhenAll(
-                listed.Select(async grain => new LocatedGrain($"{grain.Id}", grain.Owner, await records.CountWritesAsync(grain.Id))));
-            return new(located, HasMore: grains.Count > ListedGrains);
+            var located = await Task.WhenAll(listed.Select(async grain =>
+            {
+                var writes = (await records.States.ListAsync(grain.Tag)).Sum(static state => (long)state.Entry.Version);
+                return new LocatedGrain(names.Show(grain.Tag).Text, grain.Owner, writes, grain.Tag, names.ShowAsInteger(grain.Tag));
+            }));
+
+            // Of the grains that a typed ID can mean, only those that exist are of interest.
+            var existing = Array.FindAll(located, static grain => grain.Owner is not null || grain.Writes > 0);
+            return new(request.Grain is null ? located : existing, HasMore: tags.Length > ListedGrains);
         }
         catch (OrleansException unreadable)
         {
@@ -69,18 +78,41 @@ internal sealed class ApplicationInspector : IApplicationInspector
 
     public async Task<StatePage> ListStatesAsync(DataReader reader, StatesRequest request, CancellationToken cancellationToken)
     {
-        var inspector = VisitorRecords.Open(reader, request.Keyspace, request.Application, cancellationToken).Inspector;
+        var records = VisitorRecords.Open(reader, request.Keyspace, request.Application, cancellationToken);
         if (request.After is not null && !StateKey.IsTag(request.After))
         {
             throw DataProblemException.Invalid("'after' is not the 'next' of a page");
         }
 
-        var grains = await inspector.ListGrainsAsync(ParseType(request.Type), request.After, cancellationToken)
-            .Take(StoredGrainsOfPage + 1).ToListAsync(cancellationToken);
-        var rows = grains.Take(StoredGrainsOfPage).Select(static grain => new StoredGrainRow(
-            ShownBytes.Of(grain.Id), grain.IsShortened,
-            [.. grain.States.Select(static name => ShownBytes.Of(Encoding.UTF8.GetBytes(name)))]));
+        var names = await records.ReadNamesAsync();
+        var grains = request.Type is { } id && (id.Contains('/') || ApplicationKeys.IsShortened(id))
+            ? await FindStoredAsync(records, names.Read(id))
+            : await records.Inspector.ListGrainsAsync(ParseType(request.Type), request.After, cancellationToken)
+                .Take(StoredGrainsOfPage + 1).ToListAsync(cancellationToken);
+        var rows = grains.Take(StoredGrainsOfPage).Select(grain => new StoredGrainRow(
+            names.Show(grain.Tag), grain.IsShortened, [.. grain.States.Select(ShowName)], grain.Tag, names.ShowAsInteger(grain.Tag)));
         return new([.. rows], grains.Count > StoredGrainsOfPage ? grains[StoredGrainsOfPage - 1].Tag : null);
+    }
+
+    public async Task<GrainStates> ReadStateAsync(DataReader reader, StateRequest request, CancellationToken cancellationToken)
+    {
+        var states = VisitorRecords.Open(reader, request.Keyspace, request.Application, cancellationToken).States;
+        if (request.Tag is null || !StateKey.IsTag(request.Tag))
+        {
+            throw DataProblemException.Invalid("'tag' is not the 'tag' of a grain");
+        }
+
+        var listed = await states.ListAsync(request.Tag);
+        var name = request.State is null ? null : Encoding.UTF8.GetString(GivenBytes.ToKey(request.State));
+        var wanted = listed.Find(state => name is null || state.Name == name);
+        try
+        {
+            return new([.. listed.Select(static state => ShowName(state.Name))], wanted is null ? null : await states.ReadAsync(wanted));
+        }
+        catch (OrleansException unreadable)
+        {
+            throw DataProblemException.Invalid(unreadable.Message);
+        }
     }
 
     public async Task<IndexPage> ListIndexesAsync(DataReader reader, IndexesRequest request, CancellationToken cancellationToken)
@@ -110,9 +142,14 @@ internal sealed class ApplicationInspector : IApplicationInspector
             : throw DataProblemException.Invalid($"a grain type has 1 to {MaxTypeBytes} bytes");
     }
 
-    private static GrainId ParseGrain(string id) => GrainId.TryParse(id, out var grain)
-        ? grain
-        : throw DataProblemException.Invalid("a grain's id has the form TYPE/KEY, such as cart/ann");
+    private static ShownBytes ShowName(string state) => ShownBytes.Of(Encoding.UTF8.GetBytes(state));
+
+    private static async Task<List<InspectedGrain>> FindStoredAsync(VisitorRecords records, string[] tags)
+    {
+        var grains = await Task.WhenAll(tags.Select(async tag =>
+            new InspectedGrain(tag, (await records.States.ListAsync(tag)).ConvertAll(static state => state.Name))));
+        return [.. grains.Where(static grain => grain.States.Count > 0)];
+    }
 
     private static GrainOwner? FindOwner(ApplicationView view, Claim? claim) =>
         claim is not null && view.Silos.TryGetValue(claim.Silo, out var silo)

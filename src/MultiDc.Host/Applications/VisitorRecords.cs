@@ -2,6 +2,7 @@ using System.Text;
 using MultiDc.Host.Doctor;
 using MultiDc.OrleansProviders.Clustering;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
+using MultiDc.OrleansProviders.Queries.Core;
 using MultiDc.OrleansProviders.Queries.Operations;
 using MultiDc.OrleansProviders.Shared;
 using MultiDc.Ring;
@@ -14,13 +15,14 @@ namespace MultiDc.Host.Applications;
 internal sealed class VisitorRecords(DataReader reader, KeyspaceDescriptor keyspace, string application, CancellationToken stop)
 {
     private const int MaxRecords = 2000;
-    private const int MaxStatesOfGrain = 100;
 
     private readonly ApplicationKeys keys = new(application);
 
     public string KeyspaceName => keyspace.Name;
 
     public GrainInspector Inspector => new(new VisitorKeyspace(reader, keyspace), keys, reader.Time);
+
+    public VisitorStates States => new(reader, keyspace, keys, stop);
 
     private string AllClusters => $"{application}/clusters/{{";
 
@@ -67,36 +69,25 @@ internal sealed class VisitorRecords(DataReader reader, KeyspaceDescriptor keysp
         return tables;
     }
 
-    /// <summary>The first grains that have a claim. It skips those whose ids are shortened in their keys, or are not text.</summary>
-    public async Task<List<GrainId>> ListClaimedAsync(int count)
+    /// <summary>A visitor who may read only some grains sees their IDs as they are stored.</summary>
+    public async Task<GrainNames> ReadNamesAsync()
     {
-        var grains = new List<GrainId>();
-        foreach (var key in (await ListAsync(keys.AllOwners, count)).Select(StoredValue.KeyOf))
-        {
-            var id = Uri.UnescapeDataString(key[keys.AllOwners.Length..].Trim('{', '}'));
-            if (GrainId.TryParse(id, out var grain) && keys.Owner(grain) == key)
-            {
-                grains.Add(grain);
-            }
-        }
+        var key = Encoding.UTF8.GetBytes(GrainKeyTypes.KeyOf(application));
+        return new(GrainKeyTypes.Of(reader.MayRead(keyspace.Name, key) ? await reader.GetAsync(keyspace, key, stop) : null));
+    }
 
-        return grains;
+    /// <summary>The tags of the first grains that have a claim.</summary>
+    public async Task<string[]> ListClaimedAsync(int count)
+    {
+        var claims = await ListAsync(keys.AllOwners, count);
+        return [.. claims.Select(entry => StoredValue.KeyOf(entry)[keys.AllOwners.Length..]).Where(StateKey.IsTag)];
     }
 
     /// <summary>Null if the grain has no claim.</summary>
-    public async Task<Claim?> ReadClaimAsync(GrainId grain) =>
-        await reader.GetAsync(keyspace, Encoding.UTF8.GetBytes(keys.Owner(grain)), stop) is { } entry
+    public async Task<Claim?> ReadClaimAsync(string tag) =>
+        await reader.GetAsync(keyspace, Encoding.UTF8.GetBytes(keys.AllOwners + tag), stop) is { } entry
             ? StoredValue.JsonOf<Claim>(entry)
             : null;
-
-    /// <summary>How often the grain's states in this keyspace have been written.</summary>
-    public async Task<long> CountWritesAsync(GrainId grain)
-    {
-        // Longer keys hold the parts of a large state.
-        var prefix = keys.StatesOf(grain);
-        var entries = await ListAsync(prefix, MaxStatesOfGrain);
-        return entries.Where(entry => !StoredValue.KeyOf(entry)[prefix.Length..].Contains('/')).Sum(static entry => (long)entry.Version);
-    }
 
     private async Task<bool> HasKeysAsync(params string[] prefixes)
     {

@@ -64,5 +64,5 @@ internal static class DiagnosisWriter
         }
     }
 
-    private static string NameOf(Severity severity) => JsonNamingPolicy.CamelCase.ConvertName(severity.ToString());
+    public static string NameOf(Severity severity) => JsonNamingPolicy.CamelCase.ConvertName(severity.ToString());
 }

@@ -44,7 +44,6 @@ internal static class DoctorCommand
                 surroundings, topology, connecting.TimeoutOf(parsed), parsed.GetValue<bool>("--verbose"), MachineNameResolver.Instance)
             {
                 Settings = [.. (parsed.GetValue(set) ?? []).Select(RunCommand.ParseSetting)],
-                FindsApplications = true,
                 IsProduction = parsed.GetValue(production),
             };
             var config = connecting.ConfigOf(parsed)?.FullName;

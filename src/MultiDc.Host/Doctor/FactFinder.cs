@@ -35,6 +35,11 @@ namespace MultiDc.Host.Doctor;
 internal sealed class FactFinder(
     Surroundings surroundings, MultiDcTopologyOptions topology, TimeSpan limit, bool verbose, INameResolver names)
 {
+    /// <summary>The checks that read the keys of applications.</summary>
+    public const string KeyChecks = $"{Check.Applications}, {Check.Indexes}";
+
+    private const string NoRing = "they need the list of keyspaces and their replicas, which could not be read";
+
     /// <summary>A datacenter with a degraded silo gets this part of the time limit, so that it cannot delay its own diagnosis.</summary>
     private const double PatienceWithDegraded = 0.2;
 
@@ -49,8 +54,8 @@ internal sealed class FactFinder(
     /// <summary>What the silo gets by <c>--set</c>, besides its file.</summary>
     public IReadOnlyList<KeyValuePair<string, string?>> Settings { get; init; } = [];
 
-    /// <summary>Whether to search the keyspaces for Orleans applications.</summary>
-    public bool FindsApplications { get; init; }
+    /// <summary>For callers that use single facts. A diagnosis needs the applications and their indexes.</summary>
+    public bool SkipsApplications { get; init; }
 
     /// <inheritdoc cref="SystemFacts.IsProduction"/>
     public bool IsProduction { get; init; }
@@ -199,7 +204,12 @@ internal sealed class FactFinder(
                 ?? throw new InvalidOperationException("no datacenter returned the keyspaces"), cancellationToken).ConfigureAwait(false);
         var at = Time.GetUtcNow();
         IReadOnlyList<ApplicationFacts> applications = [];
-        if (FindsApplications && ring is not null)
+        if (ring is null || earlier is null)
+        {
+            unknown.Enqueue(new($"{Check.Copies}, {Check.Latency}, {Check.Leaders} and {Check.Shards}", NoRing));
+        }
+
+        if (!SkipsApplications)
         {
             applications = await FindApplicationsAsync(work.Client, ring, replicas, cancellationToken).ConfigureAwait(false);
         }
@@ -216,7 +226,7 @@ internal sealed class FactFinder(
             Ring = earlier is null ? null : ring,
             Applications = applications,
             Indexes = indexes.Found,
-            Tokens = ring is null ? null : await FindTokensAsync(links, replicas, cancellationToken).ConfigureAwait(false),
+            Tokens = await FindTokensAsync(links, ring, replicas, cancellationToken).ConfigureAwait(false),
             Earlier = earlier ?? [],
             Replicas = replicas,
             Datacenters = [.. asked.Select(static one => one.Datacenter)],
@@ -231,8 +241,14 @@ internal sealed class FactFinder(
 
     // Without --production, this check is only advice, so its failure must neither change the exit code nor delay a diagnosis.
     private async Task<IReadOnlyList<ApplicationFacts>> FindApplicationsAsync(
-        IMultiDcClient client, RingSnapshot ring, IReadOnlyList<ReplicaStatus> replicas, CancellationToken cancellationToken)
+        IMultiDcClient client, RingSnapshot? ring, IReadOnlyList<ReplicaStatus> replicas, CancellationToken cancellationToken)
     {
+        if (ring is null)
+        {
+            NoteSkipped(NoRing);
+            return [];
+        }
+
         if (IsInTrouble(replicas) && !IsProduction)
         {
             NoteSkipped("they are checked while all replicas are healthy, or with --production");
@@ -258,21 +274,14 @@ internal sealed class FactFinder(
             return [];
         }
 
-        // A system that declares no application may have none, and should not hear about them every day.
-        void NoteSkipped(string reason)
-        {
-            if (IsProduction || ring.Keyspaces.Any(static one => one.Purpose == KeyspacePurpose.Application))
-            {
-                unknown.Enqueue(new($"{Check.Applications}, {Check.Indexes}", reason) { HasFailed = IsProduction });
-            }
-        }
+        void NoteSkipped(string reason) => unknown.Enqueue(new(KeyChecks, reason) { HasFailed = IsProduction });
     }
 
     private static bool IsInTrouble(IReadOnlyList<ReplicaStatus> replicas) =>
         SlowSilos.Find(replicas).Length > 0 || replicas.Any(static one => one.State == "unreachable");
 
     private async Task<TokenFacts?> FindTokensAsync(
-        IDatacenterLinks? links, IReadOnlyList<ReplicaStatus> replicas, CancellationToken cancellationToken)
+        IDatacenterLinks? links, RingSnapshot? ring, IReadOnlyList<ReplicaStatus> replicas, CancellationToken cancellationToken)
     {
         const string check = $"{Check.Access} (tokens)";
 
@@ -280,6 +289,12 @@ internal sealed class FactFinder(
         var link = links?.Datacenters.Select(name => links.TryGetLink(name, out var found) ? found : null).FirstOrDefault(Enforces);
         if (link is null)
         {
+            return null;
+        }
+
+        if (ring is null)
+        {
+            unknown.Enqueue(new(check, NoRing));
             return null;
         }
 

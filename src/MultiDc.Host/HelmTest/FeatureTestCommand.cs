@@ -32,7 +32,10 @@ internal static class FeatureTestCommand
         command.SetAction(async (parsed, cancellationToken) =>
         {
             var topology = connecting.TopologyOf(parsed);
-            var finder = new FactFinder(surroundings, topology, FeatureProbes.Limit, verbose: false, MachineNameResolver.Instance);
+            var finder = new FactFinder(surroundings, topology, FeatureProbes.Limit, verbose: false, MachineNameResolver.Instance)
+            {
+                SkipsApplications = true,
+            };
             var end = surroundings.Time.GetUtcNow() + connecting.TimeoutOf(parsed);
             var allWork = true;
             foreach (var (name, probe) in ProbesOf(Parse(json), finder, cancellationToken))

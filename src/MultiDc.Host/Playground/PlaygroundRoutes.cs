@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using MultiDc.Web;
 using MultiDc.Web.Access;
+using MultiDc.Web.Console;
 
 namespace MultiDc.Host.Playground;
 
@@ -33,6 +34,9 @@ internal sealed class PlaygroundRoutes(PlaygroundCluster cluster, PlaygroundLoad
         application.MapPost($"{Path}/datacenters/{{name}}/disk/restore", context => ChangeAsync(context, cluster.RestoreDisk));
         application.MapPost($"{Path}/load/start", context => TurnAsync(context, isOn: true));
         application.MapPost($"{Path}/load/stop", context => TurnAsync(context, isOn: false));
+
+        // The page has the Restart buttons, so it must load while all datacenters are dead.
+        ConsoleEndpoints.MapPage(application, guard: static serve => serve);
         application.MapFallback("/{**path}", otherwise);
     }
 

@@ -26,11 +26,11 @@ internal sealed class SampleCluster(string folder, Surroundings surroundings)
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RestartPause = TimeSpan.FromSeconds(5);
 
-    /// <summary>Orleans would otherwise deploy the sample grain to every silo of this program.</summary>
+    /// <summary>Orleans would otherwise deploy the sample grains to every silo of this program.</summary>
     public static void ExcludeFrom(ISiloBuilder silo) => silo.Services.PostConfigure<GrainTypeOptions>(static types =>
     {
-        types.Classes.Remove(typeof(SampleGrain));
-        types.Interfaces.Remove(typeof(ISampleGrain));
+        types.Classes.ExceptWith([typeof(SampleGrain), typeof(SampleOrderGrain)]);
+        types.Interfaces.ExceptWith([typeof(ISampleGrain), typeof(ISampleOrderGrain)]);
     });
 
     /// <summary>Runs the cluster in the background. Its failures are logged, and never stop the datacenter.</summary>
@@ -80,16 +80,23 @@ internal sealed class SampleCluster(string folder, Surroundings surroundings)
         await host.Services.GetRequiredService<IMembershipTable>().DeleteMembershipTableEntriesAsync(cluster, stop);
         await FailedSilo.StartOrDisposeAsync(host, stop);
         surroundings.HasStarted();
-        var grain = host.Services.GetRequiredService<IGrainFactory>().GetGrain<ISampleGrain>("visits");
+        var grains = host.Services.GetRequiredService<IGrainFactory>();
+        var hasOrders = false;
         while (await timer.WaitForNextTickAsync(stop))
         {
             try
             {
-                await grain.IncrementAsync();
+                await grains.GetGrain<ISampleGrain>("visits").IncrementAsync();
+                if (!hasOrders)
+                {
+                    await grains.GetGrain<ISampleOrderGrain>(41).PlaceAsync("Ada", 7.80m);
+                    await grains.GetGrain<ISampleOrderGrain>(42).PlaceAsync("Grace", 46.50m);
+                    hasOrders = true;
+                }
             }
             catch (Exception exception)
             {
-                await surroundings.Error.WriteLineAsync($"multidc: a call to the sample grain has failed: {exception.Message}");
+                await surroundings.Error.WriteLineAsync($"multidc: a call to a sample grain has failed: {exception.Message}");
             }
         }
     }
@@ -104,6 +111,7 @@ internal sealed class SampleCluster(string folder, Surroundings surroundings)
         silo.ConfigureEndpoints(IPAddress.Loopback, LoopbackPorts.Find(1)[0], gatewayPort: 0);
         silo.UseMultiDcClustering(static options => options.Keyspace = Layout.MembershipKeyspace);
         silo.AddMultiDcGrainStorageAsDefault(static options => options.Keyspace = Layout.Keyspace);
+        silo.AddMultiDcGrainIndex(SampleOrderGrain.ByCustomer);
         silo.UseMultiDcGlobalGrains(static options =>
         {
             // The other classes in this program do not belong to the sample.

@@ -55,7 +55,7 @@ internal sealed class Samples(IMultiDcClient client, IMultiDcLocks locks, HttpCl
 
         foreach (var keyspace in SampleCluster.Layout.DescribeKeyspaces(ring, client).Where(one => !ring.TryGetKeyspace(one.Name, out _)))
         {
-            // One grain needs neither several shards nor transactions.
+            // Three grains need neither several shards nor transactions.
             var small = new KeyspaceDescriptor(keyspace.Name, 1, default) { Purpose = keyspace.Purpose };
             if (await client.CreateKeyspaceAsync(small, stop) is not Applied)
             {

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using MultiDc.Client;
@@ -12,14 +11,14 @@ using MultiDc.Web.Console.Data;
 
 namespace MultiDc.Host.Web;
 
-/// <summary><c>multidc doctor</c> for the console. It asks through the silo's own connections, and reads no keys.</summary>
+/// <summary><c>multidc doctor</c> for the console. It asks through the silo's own connections, with the silo's permissions.</summary>
 internal sealed class ConsoleDoctor(MultiDcTopologyOptions topology, IServiceProvider silo) : IDoctor
 {
     private const int MaxFindings = 100;
 
     private static readonly TimeSpan QuestionLimit = TimeSpan.FromSeconds(5);
 
-    public async Task<DoctorAnswer> ExamineAsync()
+    public async Task<DoctorAnswers> ExamineAsync()
     {
         var client = silo.GetRequiredService<IMultiDcClient>();
         var surroundings = new Surroundings
@@ -40,14 +39,30 @@ internal sealed class ConsoleDoctor(MultiDcTopologyOptions topology, IServicePro
             Datacenters = await Task.WhenAll(facts.Datacenters.Select(one => AskAgainAsync(one, client.Links, surroundings.Time)))
                 .ConfigureAwait(false),
         };
-        var diagnosis = Examination.Of(facts);
-        return new(
-            facts.At.ToUnixTimeMilliseconds(),
-            [
-                .. diagnosis.Findings.Take(MaxFindings).Select(static one =>
-                    new ShownFinding(JsonNamingPolicy.CamelCase.ConvertName($"{one.Severity}"), one.Check, one.Text, one.Remedy)),
-            ],
-            [.. diagnosis.Unchecked.Take(MaxFindings).Select(static one => new MissedCheck(one.Check, one.Reason))]);
+        return Show(facts);
+    }
+
+    /// <summary>Findings about applications quote their keys, so a visitor who may not read keys is told to run the command.</summary>
+    internal static DoctorAnswers Show(SystemFacts facts)
+    {
+        const string Reason = "they read keys, which this console does not show you. Run 'multidc doctor'";
+        var whole = Examination.Of(facts);
+        var withoutKeys = new Diagnosis(
+            [.. whole.Findings.Where(static one => !ReadsKeys(one.Check))],
+            [new(FactFinder.KeyChecks, Reason), .. whole.Unchecked.Where(static one => !ReadsKeys(one.Check))]);
+        return new(AnswerOf(whole, facts.At), AnswerOf(withoutKeys, facts.At));
+    }
+
+    private static bool ReadsKeys(string check) => check is Check.Applications or Check.Indexes or FactFinder.KeyChecks;
+
+    private static DoctorAnswer AnswerOf(Diagnosis diagnosis, DateTimeOffset at)
+    {
+        var (findings, skipped) = diagnosis;
+        var shown = findings.Take(MaxFindings).Select(static one =>
+            new ShownFinding(DiagnosisWriter.NameOf(one.Severity), one.Check, one.Text, one.Remedy));
+        var missed = skipped.Take(MaxFindings).Select(static one => new MissedCheck(one.Check, one.Reason));
+        var omitted = Math.Max(0, findings.Count - MaxFindings) + Math.Max(0, skipped.Count - MaxFindings);
+        return new(at.ToUnixTimeMilliseconds(), [.. shown], [.. missed], Omitted: omitted);
     }
 
     // A silo asks a gateway whom it reaches only when it connects. A gateway that had just started reached nobody then.

@@ -46,12 +46,7 @@ internal sealed class ConsoleEndpoints
         var history = services.GetRequiredService<HistoryCollector>();
         var console = new ConsoleEndpoints(watch, history, door, [.. lifetimes.Select(static one => one.ApplicationStopping)]);
         var group = endpoints.MapGroup(prefix);
-        group.MapGet("/", GuardForUsers(ShowPageAsync));
-        foreach (var (name, file) in PageFile.All.Where(static file => file.Key != "index.html"))
-        {
-            group.MapGet($"/{name}", GuardForUsers(file.WriteAsync));
-        }
-
+        MapPage(group, serve => door.Guard(What, isForAdministrators: false, serve));
         group.MapGet("/events", Guard(console.StreamAsync));
         group.MapGet("/shards", Guard(console.ListShardsAsync));
         group.MapPost("/place", Guard(console.FindKeyAsync));
@@ -64,23 +59,36 @@ internal sealed class ConsoleEndpoints
         group.MapGet("/api/incidents", Guard(context => AnswerAsync(
             context, IncidentPage.Of(history.Archive.Story), ConsoleJson.Default.IncidentPage)));
         DataEndpoints.Map(group, services, door, GuardForUsers, console.endings);
-        group.MapGet("/api/doctor", Guard(DoctorEndpoint.Of(endpoints.ServiceProvider, services).AnswerAsync));
+        var doctor = DoctorEndpoint.Of(endpoints.ServiceProvider, services);
+        group.MapGet("/api/doctor", Guard(context => doctor.AnswerAsync(context, mayReadKeys: door.FindDataRefusal(context) is null)));
         return group;
 
         RequestDelegate Guard(RequestDelegate serve) => door.Guard(What, isForAdministrators: true, WithHeaders(serve));
 
         RequestDelegate GuardForUsers(RequestDelegate serve) => door.Guard(What, isForAdministrators: false, WithHeaders(serve));
-
-        static RequestDelegate WithHeaders(RequestDelegate serve) => context =>
-        {
-            var headers = context.Response.Headers;
-            headers.ContentSecurityPolicy = "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
-            headers.XContentTypeOptions = "nosniff";
-            headers["Referrer-Policy"] = "no-referrer";
-            headers["Cross-Origin-Resource-Policy"] = "same-origin";
-            return serve(context);
-        };
     }
+
+    /// <summary>Serves only the page's files, which need no silo.</summary>
+    /// <param name="routes">The console's routes.</param>
+    /// <param name="guard">Lets only those in who may see the page.</param>
+    public static void MapPage(IEndpointRouteBuilder routes, Func<RequestDelegate, RequestDelegate> guard)
+    {
+        routes.MapGet("/", guard(WithHeaders(ShowPageAsync)));
+        foreach (var (name, file) in PageFile.All.Where(static file => file.Key != "index.html"))
+        {
+            routes.MapGet($"/{name}", guard(WithHeaders(file.WriteAsync)));
+        }
+    }
+
+    private static RequestDelegate WithHeaders(RequestDelegate serve) => context =>
+    {
+        var headers = context.Response.Headers;
+        headers.ContentSecurityPolicy = "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+        headers.XContentTypeOptions = "nosniff";
+        headers["Referrer-Policy"] = "no-referrer";
+        headers["Cross-Origin-Resource-Policy"] = "same-origin";
+        return serve(context);
+    };
 
     // Within a group of routes, the path is not known.
     private static void TellAddress(IEndpointRouteBuilder endpoints, string prefix, IServiceProvider services)

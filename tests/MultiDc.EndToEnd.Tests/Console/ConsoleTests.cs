@@ -19,6 +19,23 @@ public sealed class ConsoleTests(SharedPlayground shared, ITestOutputHelper outp
     public Task The_sample_grain_continues_in_another_cluster_when_its_datacenter_is_killed() => LookAsync("failover.mjs");
 
     [BrowserFact]
+    public Task An_outage_has_one_message_and_no_verdict_and_all_datacenters_can_be_restarted() => LookAsync("outage.mjs");
+
+    [BrowserFact]
+    public async Task Lists_open_states_and_keep_their_address_position_and_focus()
+    {
+        var playground = await shared.UseAsync();
+        await using var client = MultiDcConnection.Create(MultiDcClientOptions.Parse(playground.Said("connection string")));
+        foreach (var number in Enumerable.Range(10, 45))
+        {
+            var (key, value) = ($"archive/state/{{file/k{number}}}/text", $$"""1: {"number":{{number}}}""");
+            await playground.UntilAsync("the grains are written", async () => await client.PutAsync("default", key, value) is Applied);
+        }
+
+        await LookAsync("browsing.mjs");
+    }
+
+    [BrowserFact]
     public Task A_pause_that_nobody_has_watched_is_there_afterwards_with_its_true_times() => LookAsync("pause.mjs");
 
     [BrowserFact]
@@ -45,10 +62,11 @@ public sealed class ConsoleTests(SharedPlayground shared, ITestOutputHelper outp
 
         // More than a page of stored grains, and two indexes of which one has a silo.
         var keyspace = client.Keyspace("default");
+        var state = $$"""1: {"text":"{{Markup.Replace("\"", "\\\"", StringComparison.Ordinal)}}member"}""";
         var states = Enumerable.Range(10, 25).Select(static i => $"post/state/{{letter/{i}}}/text");
         foreach (var key in states.Append($"post/state/{{parcel/{Markup}grain}}/{Markup}state").Append("post/index/old.1/m/{letter/10}"))
         {
-            await playground.UntilAsync("the grains are written", async () => await client.PutAsync("default", key, "") is Applied);
+            await playground.UntilAsync("the grains are written", async () => await client.PutAsync("default", key, state) is Applied);
         }
 
         var worker = JsonSerializer.Serialize(new { id = Guid.Empty, silo = $"{Markup}silo", problem = $"{Markup}problem" });

@@ -15,16 +15,18 @@ export const looks = {
 };
 
 /** Runs `test` with a page at this address. Errors of its scripts, breaches of its policy and requests to other hosts fail the test. */
-export async function withPage(name, address, test, allowed = [url]) {
+export async function withPage(name, address, test, allowed = [url], identity = {}) {
   const browser = await chromium.launch({ executablePath: chromiumPath, args: quiet, timeout: patienceMs });
-  const page = await (await browser.newContext({ ...looks.light, reducedMotion: 'reduce' })).newPage();
+  const page = await (await browser.newContext({ ...looks.light, reducedMotion: 'reduce', ...identity })).newPage();
   page.setDefaultTimeout(patienceMs);
   const faults = [];
   page.on('pageerror', error => faults.push(error.stack));
   page.on('request', request => allowed.some(one => request.url().startsWith(one)) || faults.push(`a request to ${request.url()}`));
 
   // Requests fail while datacenters do, and the browser reports that as errors too. A silo that stops answers open reads with 429.
+  // Only a playground has its route.
   page.on('console', line => line.type() === 'error' && !/net::ERR|status of (429|503)/.test(line.text())
+    && !(line.text().includes('status of 404') && line.location().url.endsWith('/api/playground'))
     && faults.push(`${line.text()} at ${line.location().url}`));
   try {
     await page.goto(url + address);
@@ -44,13 +46,21 @@ export async function withPage(name, address, test, allowed = [url]) {
 
 export const button = (page, name) => page.getByRole('button', { name, exact: true });
 
+export const table = (page, name) => page.getByRole('table', { name, exact: true });
+
+/** Options for `withPage`: a PEM file with a user's certificate and key. The silo's certificate has no name of this machine. */
+export const identityOf = file =>
+  ({ clientCertificates: [{ origin: new URL(url).origin, certPath: file, keyPath: file }], ignoreHTTPSErrors: true });
+
+export const overflowOf = page => page.evaluate(() => document.documentElement.scrollWidth - document.documentElement.clientWidth);
+
 async function findFaults(page) {
   // Colours are judged when their transitions are over.
   await page.waitForFunction(() => !document.getAnimations().some(one => one instanceof CSSTransition && one.playState === 'running'));
 
   // Without frames there is no need for the second page that axe would open.
   const { violations } = await new AxeBuilder({ page }).options({ resultTypes: ['violations'] }).setLegacyMode().analyze();
-  const beyond = await page.evaluate(() => document.documentElement.scrollWidth - document.documentElement.clientWidth);
+  const beyond = await overflowOf(page);
   return [
     ...violations.filter(one => ['serious', 'critical'].includes(one.impact)),
     ...beyond > 0 ? [`the page is ${beyond} pixels wider than the window`] : [],

@@ -36,10 +36,10 @@ await withPage('failover', '#/', async page => {
   await checkAccess(page, 'failover-overview');
   await onOverview('lost').click();
 
-  await page.getByRole('textbox', { name: 'Grain id' }).fill('counter/nobody');
+  await page.getByRole('textbox', { name: 'Grain ID' }).fill('counter/nobody');
   await button(page, 'Find').click();
-  await page.locator('[data-row="counter/nobody"]', { hasText: 'Not active' }).waitFor();
-  await page.getByRole('textbox', { name: 'Grain id' }).fill('counter/visits');
+  await page.locator('#grains').getByText('Nothing is stored for this grain').waitFor();
+  await page.getByRole('textbox', { name: 'Grain ID' }).fill('counter/visits');
   await button(page, 'Find').click();
 
   await button(page, 'Restart dc1').click();

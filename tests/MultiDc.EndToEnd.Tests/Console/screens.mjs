@@ -48,6 +48,10 @@ await withPage('screens', '#/', async page => {
   await table('Stored grains').filter({ hasText: markup('grain'), hasNotText: 'letter/' }).waitFor();
   await shows(table('Stored grains'), markup('state'));
   await check('applications');
+  await button(table('Stored grains'), markup('state')).click();
+  await shows(page.getByRole('dialog', { name: markup('grain') }).locator('pre'), JSON.stringify(markup('member')));
+  await check('state');
+  await page.keyboard.press('Escape');
 
   await open('Keyspaces');
   await table('Keyspaces').getByText('default', { exact: true }).click();

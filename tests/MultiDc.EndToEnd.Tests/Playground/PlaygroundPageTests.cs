@@ -98,7 +98,7 @@ public sealed class PlaygroundPageTests(ITestOutputHelper output)
         Assert.Equal("again", Assert.IsType<ReadServed>(read).Entry?.ValueText());
 
         await playground.UntilAsync("another silo serves the console", async () =>
-            (await playground.Http.GetAsync("")).Content.Headers.ContentType?.MediaType == "text/html");
+            (await playground.Http.GetAsync("api/me")).IsSuccessStatusCode);
     }
 
     private static async Task CheckRefusalsAsync(RunningPlayground playground)

@@ -100,6 +100,18 @@ public sealed class DoctorCommandTests : IDisposable
         Assert.DoesNotContain("balance of west", output);
     }
 
+    [Fact]
+    public async Task Checks_that_an_outage_prevents_are_named()
+    {
+        command.Client.Replicas[0] = command.Client.Replicas[0] with { State = "unreachable" };
+        Assert.Contains("applications, indexes: they are checked while all replicas are healthy", (await command.RunAsync("doctor")).Out);
+
+        var withoutRing = new CommandRun(new() { Ring = null }) { Links = operators };
+        withoutRing.Client.Replicas.AddRange(SampleFacts.Healthy.Replicas);
+        var skipped = (await withoutRing.RunAsync("doctor")).Out.Split("not checked:")[1];
+        Assert.All(["applications", "indexes", "tokens", "latency", "leaders", "shards"], check => Assert.Contains(check, skipped));
+    }
+
     /// <summary>The first datacenter answers long before the connections to the others are up.</summary>
     [Fact]
     public async Task A_far_datacenter_is_asked_when_it_is_connected()

@@ -8,6 +8,7 @@ using MultiDc.Client;
 using MultiDc.Client.Hosting;
 using MultiDc.Client.Locks;
 using MultiDc.Grains;
+using MultiDc.OrleansProviders.GrainStorage;
 
 namespace MultiDc.Host.Tests.Web;
 
@@ -88,11 +89,14 @@ public sealed class DataBrowserTests(BrowsedCluster shared) : IClassFixture<Brow
             status["clusters"]!.ToJsonString());
         Assert.Contains("has its cluster membership in keyspace default", $"{Assert.Single(status["warnings"]!.AsArray())!["text"]}");
         Assert.Equal(
-            """[{"id":"cart/a/b","owner":{"cluster":"eu","datacenter":null,"silo":"a"},"writes":2},"""
-            + """{"id":"cart/Bob","owner":null,"writes":0}]""",
+            """[{"id":"cart/a/b","owner":{"cluster":"eu","datacenter":null,"silo":"a"},"writes":2,"tag":"{cart/a%2Fb}","""
+            + """
+              "idIfInteger":null},{"id":"cart/Bob","owner":null,"writes":0,"tag":"{cart/Bob}","idIfInteger":null}]
+              """,
             (await reader.AskAsync("api/applications/grains", GrainsRequest(null)))["grains"]!.ToJsonString());
         var located = await reader.AskAsync("api/applications/grains", GrainsRequest("cart/a/b"));
         Assert.Equal("eu", $"{Assert.Single(located["grains"]!.AsArray())!["owner"]!["cluster"]}");
+        Assert.Empty((await reader.AskAsync("api/applications/grains", GrainsRequest("cart/typo")))["grains"]!.AsArray());
         await reader.AskAsync("api/applications/grains", GrainsRequest("cart"), HttpStatusCode.BadRequest);
         await reader.AskAsync("api/applications/status", new { applications = new object?[] { null } }, HttpStatusCode.BadRequest);
 
@@ -150,6 +154,76 @@ public sealed class DataBrowserTests(BrowsedCluster shared) : IClassFixture<Brow
         await shop.Keyspace.DeleteRangeAsync(KeyInterval.OfPrefix("depot/"));
 
         static object Request(string? type, string? after) => new { keyspace = "default", application = "depot", type, after };
+    }
+
+    [Fact]
+    public async Task A_grain_is_found_by_its_ID_and_its_state_opens_only_for_who_may_read_it()
+    {
+        var keyspace = shared.Client.Keyspace("default");
+        await keyspace.PutAsync("till/keytypes", """1:{"order":"integer"}""");
+        await keyspace.PutAsync("till/state/{order/2A}/lines", """1: {"count":42}""");
+        await keyspace.PutAsync("till/state/{order/42}/lines", """1: {"count":66}""");
+        await keyspace.PutAsync("till/state/{order/2A}/newer", "9:");
+        var content = Encoding.UTF8.GetBytes($"\"{new string('x', LargeState.PartBytes)}\"");
+        var large = LargeState.Of(content);
+        const string LargeKey = "till/state/{order/2A}/long%2Ftext";
+        var parts = large.Parts(LargeKey).Select(part => (part.Key, content[part.Range]));
+        foreach (var (key, bytes) in parts.Append((LargeKey, large.ToValue())))
+        {
+            Assert.IsType<Applied>(await shared.Client.PutAsync("default", Encoding.UTF8.GetBytes(key), bytes));
+        }
+
+        using var reader = await shared.AddReaderAsync("cashier", "default", "till/");
+        var filter = new { keyspace = "default", application = "till", type = "order/42" };
+        var grain = Assert.Single((await reader.AskAsync("api/applications/states", filter))["grains"]!.AsArray())!;
+        Assert.Equal("order/42", TextOf(grain["id"]));
+        var tag = $"{grain["tag"]}";
+        var first = await reader.AskAsync("api/applications/state", Request(null));
+        Assert.Equal(["lines", "long/text", "newer"], first["names"]!.AsArray().Select(TextOf));
+        Assert.Equal("""{"count":42}""", TextOf(first["state"]!["entry"]!["value"]));
+        var cut = (await reader.AskAsync("api/applications/state", Request("long/text")))["state"]!;
+        Assert.Equal(("json", content.Length, true), ($"{cut["format"]}", (int)cut["entry"]!["size"]!, (bool)cut["entry"]!["isCut"]!));
+        using var file = await reader.SendAsync("api/applications/state/download", Request("long/text"));
+        Assert.Equal(content, await file.Content.ReadAsByteArrayAsync());
+        Assert.Null((await reader.AskAsync("api/applications/state", Request("cleared")))["state"]);
+        await reader.AskAsync("api/applications/state", Request("newer"), HttpStatusCode.BadRequest);
+        await keyspace.DeleteAsync(large.Parts(LargeKey).Last().Key);
+        await reader.AskAsync("api/applications/state", Request("long/text"), HttpStatusCode.BadRequest);
+
+        using var neighbor = await shared.AddReaderAsync("auditor", "default", "till/state/{order/42}/");
+        foreach (var path in new[] { "api/applications/state", "api/applications/state/download" })
+        {
+            await neighbor.AskAsync(path, Request("lines"), HttpStatusCode.Forbidden);
+            await neighbor.AskAsync(path, Request("lines", local: true), HttpStatusCode.Forbidden);
+            await reader.AskAsync(path, new { keyspace = "default", application = "till", tag = "order" }, HttpStatusCode.BadRequest);
+        }
+
+        object Request(string? text, bool local = false) =>
+            new { keyspace = "default", application = "till", tag, state = text is null ? null : new { text }, local };
+    }
+
+    [Fact]
+    public async Task The_doctor_card_has_the_findings_of_the_command()
+    {
+        await shared.Client.Keyspace("default").PutAsync("attic/index/old.1/e/61/{order/1}", "");
+        var run = new Commands.CommandRun(new()) { OtherClient = shared.Client, Links = shared.Client.Links };
+
+        // The card may have an earlier result, and a busy machine adds findings that pass.
+        var (card, _) = await ConsoleVisitor.UntilAsync(
+            async () =>
+            {
+                var (shown, printed) = (Admin.GetAsync("api/doctor"), run.RunAsync("doctor", "--json", "--timeout", "60"));
+                var lines = (await printed).Out.Trim().Split('\n').Select(static one => JsonNode.Parse(one));
+                var answer = await shown;
+                return (Card: Summarize(answer["findings"]!.AsArray().Concat(answer["unchecked"]!.AsArray())), Command: Summarize(lines));
+            },
+            static both => both.Card == both.Command && both.Card.Contains("attic", StringComparison.Ordinal));
+        await shared.Client.Keyspace("default").DeleteRangeAsync(KeyInterval.OfPrefix("attic/"));
+
+        Assert.Contains("note indexes Index old.1 of application attic in keyspace default has only unused keys left", card);
+
+        static string Summarize(IEnumerable<JsonNode?> all) =>
+            string.Join('\n', all.Select(static one => $"{one!["severity"]} {one["check"]} {one["text"] ?? one["reason"]}"));
     }
 
     [Fact]

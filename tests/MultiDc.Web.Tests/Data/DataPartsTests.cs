@@ -111,14 +111,14 @@ public sealed class DataPartsTests
         doctor.Now += 2 * DoctorEndpoint.Pause;
         Assert.Same(first, endpoint.GetAsync());
         doctor.Done.SetResult();
-        Assert.Equal(1, (await first).At);
+        Assert.Equal(1, (await first).Whole.At);
         doctor.Now += DoctorEndpoint.Pause / 2;
-        Assert.Equal(1, (await endpoint.GetAsync()).At);
+        Assert.Equal(1, (await endpoint.GetAsync()).Whole.At);
         doctor.Now += DoctorEndpoint.Pause / 2;
-        Assert.Equal(2, (await endpoint.GetAsync()).At);
+        Assert.Equal(2, (await endpoint.GetAsync()).Whole.At);
         shards = 10_000;
         doctor.Now += TimeSpan.FromMinutes(9);
-        Assert.Equal(2, (await endpoint.GetAsync()).At);
+        Assert.Equal(2, (await endpoint.GetAsync()).Whole.At);
     }
 
     private sealed class SlowDoctor : TimeProvider, IDoctor
@@ -133,10 +133,11 @@ public sealed class DataPartsTests
 
         public override long GetTimestamp() => Now.Ticks;
 
-        public async Task<DoctorAnswer> ExamineAsync()
+        public async Task<DoctorAnswers> ExamineAsync()
         {
             await Done.Task;
-            return new(++count, [], []);
+            var answer = new DoctorAnswer(++count, [], []);
+            return new(answer, answer);
         }
     }
 }

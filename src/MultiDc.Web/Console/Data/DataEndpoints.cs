@@ -40,7 +40,7 @@ internal sealed class DataEndpoints(IServiceProvider silo, WebDoor door, IServic
             static (context, reader, _) => DataJson.AnswerAsync(context, reader.ListKeyspaces(), DataJson.Default.ReadableKeyspaces)));
         console.MapPost("/api/data/keys", Serve(data.Read(json.DataRequest, KeyListing.ListAsync, json.KeyPage)));
         console.MapPost("/api/data/value", Serve(data.Read(json.DataRequest, ShowValueAsync, json.ValueAnswer)));
-        console.MapPost("/api/data/download", Serve(data.DownloadAsync));
+        console.MapPost("/api/data/download", Serve(data.Download(json.DataRequest, ReadValueAsync)));
         console.MapPost("/api/data/changes", Serve(data.StreamAsync));
         console.MapPost("/api/data/locks", Serve(data.Read(json.LocksRequest, LockListing.ListAsync, json.LockPage)));
         console.MapPost("/api/data/grains", Serve(data.Read(json.LocksRequest, ListApplicationsAsync, json.ApplicationPage)));
@@ -52,7 +52,18 @@ internal sealed class DataEndpoints(IServiceProvider silo, WebDoor door, IServic
             console.MapPost("/api/applications/status", Serve(data.Read(json.StatusRequest, inspector.DescribeAsync, json.StatusPage)));
             console.MapPost("/api/applications/grains", Serve(data.Read(json.GrainsRequest, inspector.LocateAsync, json.GrainPage)));
             console.MapPost("/api/applications/states", Serve(data.Read(json.StatesRequest, inspector.ListStatesAsync, json.StatePage)));
+            console.MapPost("/api/applications/state", Serve(data.Read(json.StateRequest, ShowStateAsync, json.StateAnswer)));
+            console.MapPost("/api/applications/state/download", Serve(data.Download(json.StateRequest, ReadStateAsync)));
             console.MapPost("/api/applications/indexes", Serve(data.Read(json.IndexesRequest, inspector.ListIndexesAsync, json.IndexPage)));
+
+            async Task<StateAnswer> ShowStateAsync(DataReader reader, StateRequest request, CancellationToken stop)
+            {
+                var (names, state) = await inspector.ReadStateAsync(reader, request, stop);
+                return new(names, state is null ? null : ShownState.Of(state));
+            }
+
+            async Task<ReadOnlyMemory<byte>> ReadStateAsync(DataReader reader, StateRequest request, CancellationToken stop) =>
+                ((await inspector.ReadStateAsync(reader, request, stop)).State ?? throw DataProblemException.Absent()).Content;
         }
 
         if (console.ServiceProvider.GetService<IStreamCatalog>() is { } streams)
@@ -157,18 +168,21 @@ internal sealed class DataEndpoints(IServiceProvider silo, WebDoor door, IServic
             reader is { IsLocal: true, MayAskLocal: true });
     }
 
-    private async Task DownloadAsync(HttpContext context, DataReader reader, CancellationToken cancellationToken)
+    private static async Task<ReadOnlyMemory<byte>> ReadValueAsync(DataReader reader, DataRequest request, CancellationToken stop) =>
+        (await reader.GetAsync(reader.Open(request.Keyspace), GivenBytes.ToKey(request.Key), stop) ?? throw DataProblemException.Absent())
+        .Value;
+
+    private Reading Download<TRequest>(
+        JsonTypeInfo<TRequest> requests, Func<DataReader, TRequest, CancellationToken, Task<ReadOnlyMemory<byte>>> read)
+        where TRequest : IReadRequest => async (context, reader, cancellationToken) =>
     {
-        var entry = await ReadAsync(
-            context, reader, DataJson.Default.DataRequest,
-            static (reader, request, stop) => reader.GetAsync(reader.Open(request.Keyspace), GivenBytes.ToKey(request.Key), stop),
-            cancellationToken) ?? throw DataProblemException.Absent();
+        var content = await ReadAsync(context, reader, requests, read, cancellationToken);
         context.Response.ContentType = "application/octet-stream";
-        context.Response.ContentLength = entry.Value.Length;
+        context.Response.ContentLength = content.Length;
         context.Response.Headers.ContentDisposition = "attachment; filename=value";
         context.Response.Headers.CacheControl = "no-store";
-        await context.Response.Body.WriteAsync(entry.Value, cancellationToken);
-    }
+        await context.Response.Body.WriteAsync(content, cancellationToken);
+    };
 
     private async Task StreamAsync(HttpContext context, DataReader reader, CancellationToken cancellationToken)
     {

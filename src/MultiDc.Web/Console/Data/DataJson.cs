@@ -26,6 +26,8 @@ namespace MultiDc.Web.Console.Data;
 [JsonSerializable(typeof(GrainPage))]
 [JsonSerializable(typeof(StatesRequest))]
 [JsonSerializable(typeof(StatePage))]
+[JsonSerializable(typeof(StateRequest))]
+[JsonSerializable(typeof(StateAnswer))]
 [JsonSerializable(typeof(IndexesRequest))]
 [JsonSerializable(typeof(IndexPage))]
 [JsonSerializable(typeof(StreamsRequest))]
@@ -116,7 +118,8 @@ internal sealed record ShownInstance(
 internal sealed record ShownCheck(string Name, string Status, string Output);
 
 internal sealed record DoctorAnswer(
-    long? At, IReadOnlyList<ShownFinding> Findings, IReadOnlyList<MissedCheck> Unchecked, string Command = "multidc doctor");
+    long? At, IReadOnlyList<ShownFinding> Findings, IReadOnlyList<MissedCheck> Unchecked, string Command = "multidc doctor",
+    int Omitted = 0);
 
 internal sealed record ShownFinding(string Severity, string Check, string Text, string Remedy);
 

@@ -56,12 +56,16 @@ internal sealed class DataReader : IDisposable
     /// <summary>It also has the keyspaces that the visitor must not learn about.</summary>
     public RingSnapshot Ring => ring;
 
+    private RingSnapshot KnownRing =>
+        ring.Version == default ? throw DataProblemException.Of(RejectionReason.Unavailable, "this silo knows no keyspaces yet") : ring;
+
     public void Dispose() => client.Dispose();
 
     /// <summary>The keyspaces in which the visitor may read something.</summary>
+    /// <exception cref="DataProblemException">The silo has just started, so an empty list would be untrue.</exception>
     public ReadableKeyspaces ListKeyspaces() => new(
     [
-        .. from keyspace in ring.Keyspaces.OrderBy(static one => one.Name, StringComparer.Ordinal)
+        .. from keyspace in KnownRing.Keyspaces.OrderBy(static one => one.Name, StringComparer.Ordinal)
            let prefixes = Narrow(keyspace.Name, [])
            where prefixes.Count > 0 && !Names.IsSystemKeyspace(keyspace.Name)
            select new ReadableKeyspace(
@@ -96,12 +100,7 @@ internal sealed class DataReader : IDisposable
             throw DataProblemException.Of(refusal.Reason, refusal.Detail);
         }
 
-        if (ring.Version == default)
-        {
-            throw DataProblemException.Of(RejectionReason.Unavailable, "this silo knows no keyspaces yet");
-        }
-
-        MayAskLocal = ring.TryGetKeyspace(name, out var keyspace) && !keyspace.HasRegisters;
+        MayAskLocal = KnownRing.TryGetKeyspace(name, out var keyspace) && !keyspace.HasRegisters;
         return keyspace;
     }
 

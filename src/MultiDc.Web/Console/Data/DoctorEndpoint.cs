@@ -8,8 +8,13 @@ namespace MultiDc.Web.Console.Data;
 internal interface IDoctor
 {
     /// <summary>Ends by itself within some seconds.</summary>
-    Task<DoctorAnswer> ExamineAsync();
+    Task<DoctorAnswers> ExamineAsync();
 }
+
+/// <summary>The result of one examination.</summary>
+/// <param name="Whole">For visitors who may read keys and values.</param>
+/// <param name="WithoutKeys">For the others. It names the checks that it leaves out.</param>
+internal sealed record DoctorAnswers(DoctorAnswer Whole, DoctorAnswer WithoutKeys);
 
 /// <summary>Serves the doctor's findings. An examination asks every replica, so all visitors share one.</summary>
 internal sealed class DoctorEndpoint(IDoctor? doctor, TimeProvider time, Func<int> countShards)
@@ -21,7 +26,7 @@ internal sealed class DoctorEndpoint(IDoctor? doctor, TimeProvider time, Func<in
     private static readonly TimeSpan PausePerShard = TimeSpan.FromMilliseconds(60);
 
     private readonly Lock gate = new();
-    private Task<DoctorAnswer>? last;
+    private Task<DoctorAnswers>? last;
     private long endedAt;
 
     public static DoctorEndpoint Of(IServiceProvider application, IServiceProvider silo) =>
@@ -29,22 +34,34 @@ internal sealed class DoctorEndpoint(IDoctor? doctor, TimeProvider time, Func<in
             application.GetService<IDoctor>(), silo.GetRequiredService<TimeProvider>(),
             () => silo.GetRequiredService<RingView>().Ring.Keyspaces.Sum(static keyspace => keyspace.ShardCount));
 
-    public async Task AnswerAsync(HttpContext context) =>
-        await DataJson.AnswerAsync(context, await GetAsync().WaitAsync(context.RequestAborted), DataJson.Default.DoctorAnswer);
-
-    public Task<DoctorAnswer> GetAsync()
+    public async Task AnswerAsync(HttpContext context, bool mayReadKeys)
     {
+        var answers = await GetAsync().WaitAsync(context.RequestAborted);
+        await DataJson.AnswerAsync(context, mayReadKeys ? answers.Whole : answers.WithoutKeys, DataJson.Default.DoctorAnswer);
+    }
+
+    public Task<DoctorAnswers> GetAsync()
+    {
+        if (doctor is null)
+        {
+            var none = new DoctorAnswer(null, [], []);
+            return Task.FromResult(new DoctorAnswers(none, none));
+        }
+
         lock (gate)
         {
-            return doctor is null ? Task.FromResult(new DoctorAnswer(null, [], []))
-                : last is null || (last.IsCompleted && HasPaused()) ? last = Task.Run(() => ExamineAsync(doctor))
-                : last;
+            if (last is null || (last.IsCompleted && HasPaused()))
+            {
+                last = Task.Run(() => ExamineAsync(doctor));
+            }
+
+            return last;
         }
     }
 
     private bool HasPaused() => time.GetElapsedTime(endedAt) is var passed && passed >= Pause && passed >= countShards() * PausePerShard;
 
-    private async Task<DoctorAnswer> ExamineAsync(IDoctor examiner)
+    private async Task<DoctorAnswers> ExamineAsync(IDoctor examiner)
     {
         try
         {

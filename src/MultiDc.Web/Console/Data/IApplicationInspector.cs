@@ -11,6 +11,8 @@ internal interface IApplicationInspector
 
     Task<StatePage> ListStatesAsync(DataReader reader, StatesRequest request, CancellationToken cancellationToken);
 
+    Task<GrainStates> ReadStateAsync(DataReader reader, StateRequest request, CancellationToken cancellationToken);
+
     Task<IndexPage> ListIndexesAsync(DataReader reader, IndexesRequest request, CancellationToken cancellationToken);
 }
 
@@ -35,7 +37,7 @@ internal sealed record GrainsRequest(string? Keyspace, string? Application, stri
 
 internal sealed record GrainPage(IReadOnlyList<LocatedGrain> Grains, bool HasMore);
 
-internal sealed record LocatedGrain(string Id, GrainOwner? Owner, long Writes);
+internal sealed record LocatedGrain(string Id, GrainOwner? Owner, long Writes, string Tag, string? IdIfInteger);
 
 internal sealed record GrainOwner(string Cluster, string? Datacenter, string Silo);
 
@@ -43,7 +45,24 @@ internal sealed record StatesRequest(string? Keyspace, string? Application, stri
 
 internal sealed record StatePage(IReadOnlyList<StoredGrainRow> Grains, string? Next);
 
-internal sealed record StoredGrainRow(ShownBytes Id, bool IsShortened, IReadOnlyList<ShownBytes> States);
+internal sealed record StoredGrainRow(ShownBytes Id, bool IsShortened, IReadOnlyList<ShownBytes> States, string Tag, string? IdIfInteger);
+
+internal sealed record StateRequest(string? Keyspace, string? Application, string? Tag, GivenBytes? State, bool Local) : IReadRequest;
+
+/// <summary>The names of a grain's states, and the one that was asked for. That is null if it is not stored.</summary>
+internal sealed record GrainStates(IReadOnlyList<ShownBytes> Names, GrainState? State);
+
+/// <summary>A state without the headers of its stored format. The entry is that of its key.</summary>
+internal sealed record GrainState(ShownBytes Name, string Format, ReadOnlyMemory<byte> Content, KeyValueEntry Entry);
+
+internal sealed record StateAnswer(IReadOnlyList<ShownBytes> Names, ShownState? State);
+
+internal sealed record ShownState(ShownBytes Name, string Format, ShownBytes Key, ShownEntry Entry)
+{
+    public static ShownState Of(GrainState state) => new(
+        state.Name, state.Format, ShownBytes.Of(state.Entry.Key.Span),
+        ShownEntry.Of(state.Entry with { Value = state.Content }, ShownEntry.ValueBytes));
+}
 
 internal sealed record IndexesRequest(string? Keyspace, string? Application, bool Local) : IReadRequest;
 

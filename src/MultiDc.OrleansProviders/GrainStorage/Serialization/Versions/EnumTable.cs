@@ -71,6 +71,10 @@ internal sealed class EnumTable(EnumEntry[] entries)
         static string TextOf(ReadOnlySpan<byte> text) => Encoding.UTF8.GetString(text);
     }
 
+    /// <summary>JSON without the table that follows it as a comment, if there is one.</summary>
+    public static ReadOnlyMemory<byte> WithoutComment(ReadOnlyMemory<byte> content) =>
+        content.Span.LastIndexOf(CommentStart) is >= 0 and var start ? content[..start] : content;
+
     public static long NumberOf(object value) => Type.GetTypeCode(value.GetType()) == TypeCode.UInt64
         ? unchecked((long)Convert.ToUInt64(value, CultureInfo.InvariantCulture))
         : Convert.ToInt64(value, CultureInfo.InvariantCulture);

@@ -1,4 +1,5 @@
 import { render } from 'preact';
+import { keepFocus } from './frame/focus';
 import { Frame } from './frame/Frame';
 import { followInTab } from './frame/tab';
 import { followSystem } from './state/live';
@@ -10,4 +11,5 @@ void followMe();
 void followSystem();
 void followPlayground();
 followInTab();
+keepFocus();
 render(<Frame />, document.getElementById('console') ?? document.body);

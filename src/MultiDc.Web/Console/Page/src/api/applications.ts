@@ -1,5 +1,5 @@
 // The routes of the Applications screen. They need the same permissions, and report problems in the same way, as those in data.ts.
-import type { Bytes } from './data';
+import type { Bytes, Entry } from './data';
 
 /** POST api/applications, with an empty object: at most 200 applications, by name. It reads the nearest replicas. */
 export interface FoundApplications {
@@ -46,11 +46,21 @@ export interface Cluster {
   grains: number;
 }
 
-/** POST api/applications/grains, with `keyspace`, `application`, `local` and `grain`. Without `grain`: five, active ones first. */
+/**
+ * POST api/applications/grains, with `keyspace`, `application`, `local` and `grain`: the grains that this ID can mean, if they are active
+ * or have state. Without `grain`: five, active ones first.
+ */
 export interface GrainPage { grains: Grain[]; hasMore: boolean }
 
-export interface Grain {
-  /** Such as "cart/ann". */
+interface NamedGrain {
+  /** Its ID as it is in its keys. Send it to read its state. */
+  tag: string;
+  /** Not null if no silo has recorded the key type of its class, and its ID would be this one if that type is an integer. */
+  idIfInteger: string | null;
+}
+
+export interface Grain extends NamedGrain {
+  /** As the application writes it, such as "cart/ann" or "order/42". */
   id: string;
   /** Null if it is not active. */
   owner: { cluster: string; datacenter: string | null; silo: string } | null;
@@ -58,16 +68,39 @@ export interface Grain {
   writes: number;
 }
 
-/** POST api/applications/states, with `keyspace`, `application`, `local`, and optionally `type` and `after`: 20 grains, by id. */
+/**
+ * POST api/applications/states, with `keyspace`, `application`, `local`, and optionally `after` and `type`, which may also be a whole ID:
+ * 20 grains, in the order of their keys.
+ */
 export interface StatePage { grains: StoredGrain[]; next: string | null }
 
-export interface StoredGrain {
-  /** Such as "cart/ann". */
+export interface StoredGrain extends NamedGrain {
+  /** As the application writes it. */
   id: Bytes;
   /** True if the id is so long that only its beginning and a hash are stored. */
   isShortened: boolean;
   /** The names of its states. */
   states: Bytes[];
+}
+
+/**
+ * POST api/applications/state, with `keyspace`, `application`, `local`, `tag`, and optionally the name of a `state`, as bytes.
+ * POST api/applications/state/download returns the whole content of that state as an attachment.
+ */
+export interface StateAnswer {
+  /** The names of the grain's states, at most 100. */
+  names: Bytes[];
+  /** The named state, or else the first one. Null if it is not stored. */
+  state: GrainState | null;
+}
+
+export interface GrainState {
+  name: Bytes;
+  /** exact: the JSON of an exact copy. binary: Orleans' format. other: that of the application's own serializer. */
+  format: 'json' | 'exact' | 'binary' | 'other';
+  key: Bytes;
+  /** Its value is the state's content, without the headers of its stored format, and has at most 64 KiB. */
+  entry: Entry;
 }
 
 /** POST api/applications/indexes, with `keyspace`, `application` and `local`. Entries and marks are counted up to `countLimit`. */

@@ -238,8 +238,10 @@ export interface DoctorAnswer {
   at: number | null;
   /** Worst first, at most 100. `remedy` is a command or a sentence. */
   findings: { severity: 'critical' | 'warning' | 'note'; check: string; text: string; remedy: string }[];
-  /** The checks that could not be made. */
+  /** The checks that did not run, or whose findings quote keys that this person may not read. */
   unchecked: { check: string; reason: string }[];
   /** The command that shows the same in a shell. */
   command: string;
+  /** How many findings and skipped checks did not fit. */
+  omitted: number;
 }

@@ -1,4 +1,5 @@
 // The routes of `multidc playground`. Its own process answers them, so they work while all datacenters are dead.
+// It also serves the page's files.
 // Every other route is passed on to a silo that lives (the same one, as long as it answers). When that silo dies or hangs, open
 // streams END (reconnect at once: another silo answers, whose history and event numbers are its own). With no silo alive, passed-on
 // routes give 503 with a plain text. All paths are relative to the page.

@@ -3,6 +3,7 @@ import { Failure } from '../api/request';
 import { Loading, Refusal } from '../parts/Answered';
 import { isStale } from '../state/live';
 import { me, meFailure } from '../state/me';
+import { OutageBanner } from './OutageBanner';
 import { PlaygroundBar } from './PlaygroundBar';
 import { screen } from './screens';
 import { Sidebar } from './Sidebar';
@@ -17,7 +18,7 @@ function Content() {
 }
 
 export function Frame() {
-  const { id, name } = screen.value;
+  const { id, name, needs } = screen.value;
   useEffect(() => { scrollTo(0, 0); }, [id]);
   return (
     <>
@@ -26,6 +27,7 @@ export function Frame() {
         <h1 class={id === 'overview' ? 'unseen' : undefined}>{name}</h1>
         <PlaygroundBar />
         <StaleBanner />
+        {needs !== 'system' && !isStale.value && <OutageBanner />}
         <div class={isStale.value ? 'screen stale' : 'screen'}><Content /></div>
       </main>
     </>

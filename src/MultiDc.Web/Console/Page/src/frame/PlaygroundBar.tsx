@@ -1,7 +1,8 @@
 import { FlaskConical, Pause, Play, Power, RotateCw } from 'lucide-preact';
 import type { PlaygroundDatacenter } from '../api/playground';
 import { count, sentence } from '../format';
-import { control, controlFailure, playground, playgroundFailure } from '../state/playground';
+import { ControlButton } from '../parts/ControlButton';
+import { controlFailure, playground, playgroundFailure } from '../state/playground';
 
 const counts = [
   ['acknowledged', 'Acknowledged', 'Writes that the system has confirmed'],
@@ -13,12 +14,12 @@ const counts = [
 function ProcessButton({ name, state }: PlaygroundDatacenter) {
   const isKilled = state === 'killed';
   return (
-    <button
-      type="button" class={isKilled ? 'process primary' : 'process'} data-process={name} data-state={state}
-      onClick={() => void control(`datacenters/${encodeURIComponent(name)}/${isKilled ? 'restart' : 'kill'}`)}
+    <ControlButton
+      class={isKilled ? 'process primary' : 'process'} data-process={name} data-state={state}
+      action={`datacenters/${encodeURIComponent(name)}/${isKilled ? 'restart' : 'kill'}`}
     >
       {state === 'running' ? <Power /> : <RotateCw class={isKilled ? '' : 'spins'} />}{isKilled ? 'Restart' : 'Kill'} {name}
-    </button>
+    </ControlButton>
   );
 }
 
@@ -31,12 +32,9 @@ export function PlaygroundBar() {
     <section id="playground" aria-labelledby="playground-title">
       <h2 id="playground-title"><FlaskConical />Playground</h2>
       <div class="controls">
-        <button
-          type="button" class={load.running ? 'load' : 'load primary'}
-          onClick={() => void control(load.running ? 'load/stop' : 'load/start')}
-        >
+        <ControlButton class={load.running ? 'load' : 'load primary'} action={load.running ? 'load/stop' : 'load/start'}>
           {load.running ? <><Pause />Stop load</> : <><Play />Start load</>}
-        </button>
+        </ControlButton>
         {datacenters.map(one => <ProcessButton key={one.name} {...one} />)}
       </div>
       <dl>

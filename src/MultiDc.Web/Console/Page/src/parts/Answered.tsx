@@ -1,5 +1,6 @@
 import { Ban, CloudOff, History, Inbox, Lock, type LucideIcon } from 'lucide-preact';
-import type { ComponentChildren } from 'preact';
+import { type ComponentChildren, createContext } from 'preact';
+import { useContext } from 'preact/hooks';
 import type { Failure } from '../api/request';
 import { capital, sentence } from '../format';
 import type { Answer } from '../state/useAnswer';
@@ -16,7 +17,12 @@ const refusals: Record<Failure['kind'], [string, LucideIcon]> = {
   unreachable: ['No answer', CloudOff],
 };
 
+/** True within an answer that is being replaced, such as a page after a press on Next. */
+export const IsReplaced = createContext(false);
+
 export function Empty({ title, Icon = Inbox, children }: { title: string; Icon?: LucideIcon; children?: ComponentChildren }) {
+  // Its text would be about the new question.
+  if (useContext(IsReplaced)) return <Loading />;
   return <div class="empty"><Icon /><strong>{title}</strong>{children && <div>{children}</div>}</div>;
 }
 
@@ -24,20 +30,11 @@ export function Loading() {
   return <div class="loading" aria-busy="true"><span class="unseen">Loading</span><i /><i /><i /></div>;
 }
 
-interface RefusalProps { failure: Failure; onLocal?: (() => void) | undefined }
-
-function LocalButton({ failure, onLocal }: RefusalProps) {
-  return failure.mayAskLocal && onLocal ? <button type="button" onClick={onLocal}>Show this datacenter's copy</button> : null;
-}
-
-export function Refusal({ failure, onLocal }: RefusalProps) {
+export function Refusal({ failure }: { failure: Failure }) {
   const [title, Icon] = refusals[failure.kind];
   return (
     <div data-problem={failure.kind} role="status">
-      <Empty title={title} Icon={Icon}>
-        <p><Prose text={sentence(capital(failure.message))} /></p>
-        <LocalButton failure={failure} onLocal={onLocal} />
-      </Empty>
+      <Empty title={title} Icon={Icon}><p><Prose text={sentence(capital(failure.message))} /></p></Empty>
     </div>
   );
 }
@@ -46,15 +43,28 @@ export function OldNote({ children }: { children: ComponentChildren }) {
   return <p class="old-note" role="status"><History /><span>{children}</span></p>;
 }
 
-interface Props<T> { answer: Answer<T>; onLocal?: (() => void) | undefined; children: (value: T) => ComponentChildren }
+export function LastKnown() {
+  return <p class="old-note"><History /><span>As last known</span></p>;
+}
 
-/** Shows an answer, or that it loads, was refused, or is old. */
-export function Answered<T>({ answer: { value, failure }, onLocal, children }: Props<T>) {
-  if (value === undefined) return failure ? <Refusal failure={failure} onLocal={onLocal} /> : <Loading />;
+interface Props<T> { answer: Answer<T>; children: (value: T) => ComponentChildren }
+
+/**
+ * Shows an answer, or that it loads, was refused, or is old. The previous answer stays until the next one arrives, because the page would
+ * otherwise shrink, and lose its position and its focus.
+ */
+export function Answered<T>({ answer: { value, failure, isInOutage, earlier }, children }: Props<T>) {
+  const shown = value ?? earlier;
+  if (shown === undefined) {
+    if (!failure) return <Loading />;
+    return isInOutage ? <Empty title="Not available now" Icon={CloudOff} /> : <Refusal failure={failure} />;
+  }
+
   return (
-    <>
-      {failure && <OldNote>As last known: {sentence(failure.message)} <LocalButton failure={failure} onLocal={onLocal} /></OldNote>}
-      {children(value)}
-    </>
+    <IsReplaced.Provider value={value === undefined}>
+      {failure && (isInOutage ? <LastKnown /> : <OldNote>As last known: {sentence(failure.message)}</OldNote>)}
+      {value === undefined && <span class="unseen replaced" aria-busy="true">Loading</span>}
+      {children(shown)}
+    </IsReplaced.Provider>
   );
 }

@@ -1,14 +1,27 @@
 import { ChevronLeft, ChevronRight } from 'lucide-preact';
-import { useEffect, useState } from 'preact/hooks';
+import { useContext, useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { count } from '../format';
+import { IsReplaced } from './Answered';
 
-function Pager({ text, previous, next }: { text: string; previous: (() => void) | false; next: (() => void) | false }) {
+type Step = (() => void) | false;
+
+function Pager({ text, previous, next }: { text: string; previous: Step; next: Step }) {
+  const isLoading = useContext(IsReplaced);
+  const row = useRef<HTMLDivElement>(null);
+
+  // Pages differ in length.
+  useLayoutEffect(() => {
+    if (!isLoading && row.current?.contains(document.activeElement)) row.current.scrollIntoView({ block: 'nearest' });
+  }, [isLoading]);
   if (!previous && !next) return null;
+
+  // A disabled button would lose the focus.
+  const press = (step: Step) => (step && !isLoading ? { onClick: step } : { 'aria-disabled': true });
   return (
-    <div class="pager">
+    <div class="pager" ref={row}>
       <span class="quiet">{text}</span>
-      <button type="button" disabled={!previous} onClick={previous || undefined}><ChevronLeft />Previous</button>
-      <button type="button" disabled={!next} onClick={next || undefined}>Next<ChevronRight /></button>
+      <button type="button" {...press(previous)}><ChevronLeft />Previous</button>
+      <button type="button" {...press(next)}>Next<ChevronRight /></button>
     </div>
   );
 }
@@ -28,9 +41,15 @@ export function SkipPager({ skip, pageSize, total, onSkip }: SkipProps) {
   );
 }
 
-/** For routes that name their next page. Returns what to send as `after`, and the buttons for an answer's `next`. */
-export function usePages() {
-  const [trail, setTrail] = useState<string[]>([]);
+/**
+ * For routes that name their next page. Returns what to send as `after`, and the buttons for an answer's `next`. It returns to the first
+ * page when `list` changes.
+ */
+export function usePages(list = '') {
+  const [visited, setVisited] = useState({ list, trail: [] as string[] });
+  if (visited.list !== list) setVisited({ list, trail: [] });
+  const trail = visited.list === list ? visited.trail : [];
+  const setTrail = (next: string[]) => setVisited({ list, trail: next });
   const pager = (next: string | null) => (
     <Pager
       text={`Page ${trail.length + 1}`}

@@ -1,6 +1,7 @@
-import { signal } from '@preact/signals';
 import type { Application, FoundApplications, StatusPage } from '../api/applications';
 import { overview } from './live';
+import { seesSystem } from './me';
+import { addressOf } from './route';
 import { type Answer, useAnswer } from './useAnswer';
 
 // The search reads from every shard.
@@ -9,14 +10,15 @@ const shardsOfQuickPoll = 32;
 
 export const idOf = ({ name, keyspace }: Pick<Application, 'name' | 'keyspace'>) => `${name}/${keyspace}`;
 
-/** The id of the application that the screen shows. It is not in the address, because an application's name is part of its keys. */
-export const chosenApplication = signal<string | undefined>(undefined);
+export const addressOfApplication = ({ name, keyspace }: Pick<Application, 'name' | 'keyspace'>) =>
+  addressOf('applications', name, keyspace);
 
 export const isSearchCheap = () => (overview.value?.shards ?? Infinity) <= mostPolledShards;
 
 /** In a large system, or for a visitor who cannot see its size, the search is repeated only when `turn` changes. */
 export function useApplications(isWanted: boolean, turn = 0): Answer<FoundApplications> {
-  return useAnswer(isWanted ? 'api/applications' : null, { body: {}, everyMs: 10_000, isFinal: () => !isSearchCheap(), turn });
+  const isFinal = () => (overview.value ? !isSearchCheap() : !seesSystem.value);
+  return useAnswer(isWanted ? 'api/applications' : null, { body: {}, everyMs: 10_000, isFinal, turn });
 }
 
 /** Each poll reads from all shards of these applications, so large ones are polled less often. */

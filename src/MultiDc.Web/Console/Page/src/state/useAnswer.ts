@@ -1,8 +1,18 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { ask, Failure } from '../api/request';
+import { isOutage, noteOutage, outage } from './outage';
 
-/** Neither: it loads. Both: the value is old. */
-export interface Answer<T> { value?: T | undefined; failure?: Failure | undefined }
+/** With neither a value nor a failure, it loads. With both, the value is old. */
+export interface Answer<T> {
+  value?: T | undefined;
+  failure?: Failure | undefined;
+  /** True if the failure is the screen's outage, which has its own message. */
+  isInOutage?: boolean;
+  /** While it loads: the answer to the previous question, such as the page before. */
+  earlier?: T | undefined;
+}
+
+interface Received<T> extends Answer<T> { question?: string; askedAt?: number }
 
 interface Options<T> {
   /** Makes it a POST. */
@@ -18,10 +28,10 @@ interface Options<T> {
 const retryMs = 2_000;
 const passing: Failure['kind'][] = ['unreachable', 'busy', 'noMajority'];
 
-/** Keeps the answer of a route fresh while the tab is visible. It never returns the answer to another question. Null asks nothing. */
+/** Keeps the answer of a route fresh while the tab is visible. Its value never answers another question. Null asks nothing. */
 export function useAnswer<T>(path: string | null, { body, everyMs, isFinal, turn }: Options<T> = {}): Answer<T> {
   const question = JSON.stringify([path, body]);
-  const [last, setLast] = useState<Answer<T> & { question?: string }>({});
+  const [last, setLast] = useState<Received<T>>({});
   const askAgain = useRef<(() => void) | undefined>(undefined);
 
   // This comes first, so that it finds nothing to do when the question is new too.
@@ -35,11 +45,15 @@ export function useAnswer<T>(path: string | null, { body, everyMs, isFinal, turn
     const load = async () => {
       clearTimeout(timer);
       isBusy = true;
+      const askedAt = performance.now();
       const { value, failure }: Answer<T> = await ask<T>(path, body, left.signal)
         .then(value => ({ value }), (error: unknown) => ({ failure: Failure.of(error) }));
       if (left.signal.aborted) return;
       const passes = failure !== undefined && passing.includes(failure.kind);
-      setLast(before => ({ question, failure, value: passes && before.question === question ? before.value : value }));
+      const isInOutage = failure !== undefined && isOutage(path, failure);
+      noteOutage(left, isInOutage ? failure : undefined);
+      setLast(before => (
+        { question, askedAt, failure, isInOutage, value: passes && before.question === question ? before.value : value }));
 
       // Each refusal is a line in the audit log.
       const isOver = value === undefined ? failure?.kind === 'denied' : isFinal?.(value);
@@ -54,8 +68,15 @@ export function useAnswer<T>(path: string | null, { body, everyMs, isFinal, turn
     return () => {
       askAgain.current = undefined;
       left.abort();
+      noteOutage(left);
       clearTimeout(timer);
     };
   }, [question, everyMs]);
-  return last.question === question ? last : {};
+  if (path === null) return {};
+  if (last.question !== question) return { earlier: last.value };
+
+  // Some lists are not polled, and would not notice an outage themselves.
+  const current = outage.value;
+  const isOutdated = current && !last.failure && (last.askedAt ?? 0) < current.since && isOutage(path, current.failure);
+  return isOutdated ? { value: last.value, failure: current.failure, isInOutage: true } : last;
 }

@@ -1,50 +1,55 @@
 import { Boxes, RotateCw } from 'lucide-preact';
-import { useState } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
 import type { Application, FoundApplications } from '../../api/applications';
 import { Answered, Empty, OldNote } from '../../parts/Answered';
 import { Card } from '../../parts/Card';
 import { useLocalCopy } from '../../parts/LocalCopy';
-import { chosenApplication, idOf, useApplications, useStatus } from '../../state/applications';
+import { addressOfApplication, idOf, useApplications, useStatus } from '../../state/applications';
+import { amend, route, visit } from '../../state/route';
 import { Lists } from '../data/Streams';
 import { Clusters } from './Clusters';
 import { GrainLookup } from './GrainLookup';
 import { Indexes } from './Indexes';
+import { type OpenedGrain, StateDialog } from './StateDialog';
 import { StoredGrains } from './StoredGrains';
 import { Warnings } from './Warnings';
 
 function Details({ application, turn }: { application: Application; turn: number }) {
   const { name, keyspace } = application;
   const copy = useLocalCopy();
+  const [opened, setOpened] = useState<OpenedGrain>();
   const answer = useStatus([application], copy.local);
-  const status = answer.value?.applications[0];
+  const status = (answer.value ?? answer.earlier)?.applications[0];
+  const isOld = answer.failure !== undefined || answer.value === undefined || copy.local;
   return (
     <>
       {copy.note}
       <Card title="Clusters" note={status?.mode && `Global grains are ${status.mode}`}>
-        <Answered answer={answer} onLocal={copy.choose}>
-          {() => <Clusters clusters={status?.clusters ?? []} isOld={answer.failure !== undefined || copy.local} />}
+        <Answered answer={answer}>
+          {() => <Clusters clusters={status?.clusters ?? []} isOld={isOld} />}
         </Answered>
       </Card>
       {status && (
         <>
-          {status.mode !== null && <GrainLookup application={application} copy={copy} />}
-          <Warnings warnings={status.warnings} />
-          {status.hasStreams && <Lists request={{ keyspace, application: name, local: copy.local }} turn={turn} copy={copy} />}
+          {status.mode !== null && <GrainLookup application={application} copy={copy} onOpen={setOpened} />}
+          <Warnings warnings={status.warnings} isOld={isOld} />
+          {status.hasStreams && <Lists request={{ keyspace, application: name, local: copy.local }} turn={turn} />}
           <Indexes application={application} copy={copy} />
-          <StoredGrains application={application} copy={copy} turn={turn} />
+          <StoredGrains application={application} copy={copy} turn={turn} onOpen={setOpened} />
         </>
       )}
+      {opened && <StateDialog application={application} grain={opened} copy={copy} onClose={() => setOpened(undefined)} />}
     </>
   );
 }
 
-function NoApplications({ canShow }: { canShow: boolean }) {
+function NoApplications({ canShow, named }: { canShow: boolean; named: string | undefined }) {
   if (!canShow) {
     return <Empty title="Not available in an application's own console" Icon={Boxes}>Use <code>multidc grains list</code>.</Empty>;
   }
 
   return (
-    <Empty title="No applications" Icon={Boxes}>
+    <Empty title={named === undefined ? 'No applications' : `Application ${named} was not found`} Icon={Boxes}>
       An Orleans application appears here when its first silo calls <code>UseMultiDcApplication()</code>, if you may read its keys.
     </Empty>
   );
@@ -52,19 +57,30 @@ function NoApplications({ canShow }: { canShow: boolean }) {
 
 function Found({ found, turn, onRefresh }: { found: FoundApplications; turn: number; onRefresh: () => void }) {
   const { applications, unsearched, canShow } = found;
-  const chosen = applications.find(one => idOf(one) === chosenApplication.value) ?? applications[0];
+  const [screen, named, keyspace] = route.value;
+  const chosen = applications.find(one => (named ?? one.name) === one.name && (keyspace ?? one.keyspace) === one.keyspace);
+
+  // Another application may come first after a reload.
+  useLayoutEffect(() => {
+    if (chosen && screen === 'applications' && keyspace === undefined) amend(addressOfApplication(chosen));
+  }, [chosen, keyspace]);
+  const choose = (id: string) => {
+    const next = applications.find(one => idOf(one) === id);
+    if (next) visit(addressOfApplication(next));
+  };
   const labelOf = ({ name, keyspace }: Application) =>
     (applications.filter(other => other.name === name).length > 1 ? `${name} in ${keyspace}` : name);
   return (
     <>
       <div class="row toolbar">
-        {chosen && (
+        {applications.length > 0 && (
           <>
             <label for="application">Application</label>
-            <select id="application" value={idOf(chosen)} onChange={event => { chosenApplication.value = event.currentTarget.value; }}>
+            <select id="application" value={chosen ? idOf(chosen) : ''} onChange={event => choose(event.currentTarget.value)}>
+              {!chosen && <option value="" disabled>Choose one</option>}
               {applications.map(one => <option key={idOf(one)} value={idOf(one)}>{labelOf(one)}</option>)}
             </select>
-            <span class="quiet">in {[chosen.keyspace, ...chosen.membershipKeyspaces].join(' and ')}</span>
+            {chosen && <span class="quiet">in {[chosen.keyspace, ...chosen.membershipKeyspaces].join(' and ')}</span>}
           </>
         )}
         {canShow && <button type="button" class="end" onClick={onRefresh}><RotateCw />Refresh</button>}
@@ -74,7 +90,7 @@ function Found({ found, turn, onRefresh }: { found: FoundApplications; turn: num
       )}
       {chosen
         ? <Details key={idOf(chosen)} application={chosen} turn={turn} />
-        : <div class="card"><NoApplications canShow={canShow} /></div>}
+        : <div class="card"><NoApplications canShow={canShow} named={named} /></div>}
     </>
   );
 }

@@ -9,7 +9,9 @@ import type { LocalCopy } from '../../parts/LocalCopy';
 import { type Column, Table } from '../../parts/Table';
 import { pollPeriod } from '../../state/applications';
 import { useAnswer } from '../../state/useAnswer';
+import { GrainName } from './GrainName';
 import { follow, type Trail, type Trails } from './moves';
+import type { OpenedGrain } from './StateDialog';
 
 function Owner({ owner }: Pick<Grain, 'owner'>) {
   if (!owner) return <Badge tone="unknown">Not active</Badge>;
@@ -26,10 +28,24 @@ function LastMove({ trail }: { trail: Trail | undefined }) {
   );
 }
 
-function Grains({ page: { grains, hasMore }, trails }: { page: GrainPage; trails: Trails }) {
-  if (grains.length === 0) return <Empty title="No active grains">A grain is activated by its next call.</Empty>;
+function NoGrains({ sought, keyspace }: { sought: string | undefined; keyspace: string }) {
+  if (sought === undefined) return <Empty title="No active grains">A grain is activated by its next call.</Empty>;
+  return (
+    <Empty title="Nothing is stored for this grain">
+      <bdi class="mono grain-id">{sought}</bdi> is not active, and has no state in keyspace {keyspace}. Check its type and its key.
+    </Empty>
+  );
+}
+
+interface Props { application: Application; copy: LocalCopy; onOpen: (grain: OpenedGrain) => void }
+
+function Grains({ page: { grains, hasMore }, trails, onOpen }: { page: GrainPage; trails: Trails } & Pick<Props, 'onOpen'>) {
   const columns: Column<Grain>[] = [
-    { name: 'Grain', cell: ({ id }) => <bdi class="mono">{id}</bdi> },
+    {
+      name: 'Grain',
+      cell: ({ id, tag, idIfInteger, writes }) =>
+        <GrainName id={id} idIfInteger={idIfInteger} onOpen={writes > 0 ? () => onOpen({ id, tag }) : undefined} />,
+    },
     { name: 'Cluster and silo', width: 24, kind: 'wide', cell: ({ owner }) => <Owner owner={owner} /> },
     { name: 'Datacenter', width: 13, cell: ({ owner }) => (owner?.datacenter ? <DatacenterName name={owner.datacenter} /> : none) },
     { name: 'Last move', width: 26, kind: 'wide', cell: ({ id }) => <LastMove trail={trails.get(id)} /> },
@@ -38,12 +54,12 @@ function Grains({ page: { grains, hasMore }, trails }: { page: GrainPage; trails
   return (
     <>
       <Table name="Global grains" columns={columns} rows={grains} nameOf={one => one.id} />
-      {hasMore && <p class="card-foot">Enter an id to find any other grain.</p>}
+      {hasMore && <p class="card-foot">Enter an ID to find any other grain.</p>}
     </>
   );
 }
 
-export function GrainLookup({ application, copy }: { application: Application; copy: LocalCopy }) {
+export function GrainLookup({ application, copy, onOpen }: Props) {
   const { name, keyspace } = application;
   const [typed, setTyped] = useState('');
   const [grain, setGrain] = useState<string>();
@@ -58,7 +74,7 @@ export function GrainLookup({ application, copy }: { application: Application; c
   const tools = (
     <form class="row" onSubmit={submit}>
       <input
-        class="grows" aria-label="Grain id" placeholder="cart/ann" autocomplete="off" autocapitalize="none" spellcheck={false}
+        class="grows" aria-label="Grain ID" placeholder="cart/ann" autocomplete="off" autocapitalize="none" spellcheck={false}
         value={typed} onInput={event => setTyped(event.currentTarget.value)}
       />
       <button><Search />Find</button>
@@ -66,7 +82,11 @@ export function GrainLookup({ application, copy }: { application: Application; c
   );
   return (
     <Card id="grains" title="Global grains" note="Where they run now" tools={tools}>
-      <Answered answer={answer} onLocal={copy.choose}>{page => <Grains page={page} trails={trails} />}</Answered>
+      <Answered answer={answer}>
+        {page => (page.grains.length > 0
+          ? <Grains page={page} trails={trails} onOpen={onOpen} />
+          : <NoGrains sought={grain} keyspace={keyspace} />)}
+      </Answered>
     </Card>
   );
 }

@@ -1,12 +1,13 @@
 import { useRef } from 'preact/hooks';
 import type { Application, GrainIndex, IndexPage } from '../../api/applications';
 import { count, plural } from '../../format';
-import { Answered } from '../../parts/Answered';
+import { Answered, Empty } from '../../parts/Answered';
 import { Badge, type Tone } from '../../parts/Badge';
 import { Card } from '../../parts/Card';
 import type { LocalCopy } from '../../parts/LocalCopy';
 import { type Column, Table } from '../../parts/Table';
 import { pollPeriod } from '../../state/applications';
+import { isStale } from '../../state/live';
 import { useAnswer } from '../../state/useAnswer';
 
 // Another silo takes over an index within about three seconds, so two answers in a row cannot both fall into one handover.
@@ -46,6 +47,10 @@ function Silo({ index }: { index: GrainIndex }) {
 }
 
 function IndexTable({ page: { indexes, countLimit }, isOld }: { page: IndexPage; isOld: boolean }) {
+  if (indexes.length === 0) {
+    return <Empty title="This application has no indexes">Silos declare them with <code>AddMultiDcGrainIndex()</code>.</Empty>;
+  }
+
   const counted = (keys: number) => (keys < countLimit ? count(keys) : `${count(keys)}+`);
   const columns: Column<GrainIndex>[] = [
     { name: 'Index', cell: ({ id }) => <span class="mono">{id}</span> },
@@ -57,15 +62,13 @@ function IndexTable({ page: { indexes, countLimit }, isOld }: { page: IndexPage;
   return <Table name="Indexes" columns={columns} rows={indexes} nameOf={one => one.id} />;
 }
 
-/** Shows nothing for an application without indexes. */
 export function Indexes({ application, copy }: { application: Application; copy: LocalCopy }) {
   const body = { keyspace: application.keyspace, application: application.name, local: copy.local };
   const answer = useAnswer<IndexPage>('api/applications/indexes', { body, everyMs: pollPeriod(shortestPollMs, [application]) });
-  if (!answer.value?.indexes.length && !answer.failure) return null;
   return (
     <Card id="indexes" title="Indexes" note="A mark is a state that is not indexed yet">
-      <Answered answer={answer} onLocal={copy.choose}>
-        {page => <IndexTable page={page} isOld={answer.failure !== undefined || copy.local} />}
+      <Answered answer={answer}>
+        {page => <IndexTable page={page} isOld={answer.failure !== undefined || copy.local || isStale.value} />}
       </Answered>
     </Card>
   );

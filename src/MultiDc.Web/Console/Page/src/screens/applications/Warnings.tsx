@@ -1,12 +1,20 @@
 import type { ApplicationStatus } from '../../api/applications';
 import { capital, sentence } from '../../format';
+import { LastKnown } from '../../parts/Answered';
 import { icons } from '../../parts/Badge';
 import { Card } from '../../parts/Card';
+import { isStale } from '../../state/live';
 
-export function Warnings({ warnings }: { warnings: ApplicationStatus['warnings'] }) {
-  if (warnings.length === 0) return <Card title="Warnings" note="No problems were found in this application's setup">{null}</Card>;
+/** An old answer cannot tell that there are no problems. */
+export function Warnings({ warnings, isOld }: { warnings: ApplicationStatus['warnings']; isOld: boolean }) {
+  if (warnings.length === 0) {
+    const note = isOld || isStale.value ? 'The setup cannot be checked now' : "No problems were found in this application's setup";
+    return <Card title="Warnings" id="warnings" note={note}>{null}</Card>;
+  }
+
   return (
     <Card title="Warnings" id="warnings">
+      {isOld && <LastKnown />}
       <ul class="list">
         {warnings.map(({ text, remedy }, i) => (
           <li key={i} data-tone="warn">

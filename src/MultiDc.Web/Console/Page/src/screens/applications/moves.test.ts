@@ -3,7 +3,7 @@ import type { Grain } from '../../api/applications';
 import { follow, type Trails } from './moves';
 
 const grain = (cluster: string | null, id = 'cart/ann'): Grain =>
-  ({ id, owner: cluster === null ? null : { cluster, datacenter: null, silo: '' }, writes: 0 });
+  ({ id, owner: cluster === null ? null : { cluster, datacenter: null, silo: '' }, writes: 0, tag: `{${id}}`, idIfInteger: null });
 const watch = (...answers: Grain[][]) => answers.reduce<Trails>((trails, grains, at) => follow(trails, grains, at), new Map());
 
 test('a failover is a move, although the grain had no owner in between', () => {

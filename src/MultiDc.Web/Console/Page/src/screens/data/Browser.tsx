@@ -1,11 +1,12 @@
 import { MousePointerClick } from 'lucide-preact';
-import { useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { BytesIn, DataKeyspace } from '../../api/data';
 import { Empty } from '../../parts/Answered';
 import { Card } from '../../parts/Card';
 import type { LocalCopy } from '../../parts/LocalCopy';
 import { Changes } from './Changes';
-import { Keys, type Prefix } from './Keys';
+import { Keys } from './Keys';
+import { goTo, type Prefix } from './place';
 import { Value } from './Value';
 
 /** The way back: the root, and each folder below it. */
@@ -22,17 +23,23 @@ function Crumbs({ root, prefix, onOpen }: { root: string; prefix: string; onOpen
   );
 }
 
-/** The prefix and the chosen key live here, and never in the address. */
-export function Browser({ keyspace: { name, canList }, root, copy }: { keyspace: DataKeyspace; root: string; copy: LocalCopy }) {
-  const [prefix, setPrefix] = useState<Prefix>({ text: root });
-  const [typed, setTyped] = useState(root);
+interface Props { keyspace: DataKeyspace; root: string; prefix: Prefix; copy: LocalCopy }
+
+/** The chosen key lives here, and never in the address. */
+export function Browser({ keyspace: { name, canList }, root, prefix, copy }: Props) {
+  const [typed, setTyped] = useState(prefix.text);
+  useLayoutEffect(() => setTyped(prefix.text), [prefix.text]);
+  const head = useRef<HTMLDivElement>(null);
   const [key, setKey] = useState<BytesIn | undefined>(undefined);
   const [turn, setTurn] = useState(0);
   const again = () => setTurn(before => before + 1);
   const open = (next: Prefix) => {
-    setPrefix(next);
+    goTo(name, 'keys', next);
     setTyped(next.text);
     again();
+
+    // The folder may have been far down in a long list.
+    head.current?.scrollIntoView({ block: 'nearest' });
   };
   const get = () => setKey({ text: typed });
   const submit = (event: Event) => {
@@ -41,11 +48,10 @@ export function Browser({ keyspace: { name, canList }, root, copy }: { keyspace:
     else get();
   };
   const bytes = prefix.base64 === undefined ? { text: prefix.text } : { base64: prefix.base64 };
-  const place = JSON.stringify(bytes);
   return (
     <div class="columns wide-first at-top">
       <Card title="Keys">
-        <div class="card-body">
+        <div class="card-body" ref={head}>
           <form class="row" onSubmit={submit}>
             <input
               class="grows" aria-label="Prefix or key" placeholder="Prefix or key" autocomplete="off" autocapitalize="none"
@@ -57,7 +63,7 @@ export function Browser({ keyspace: { name, canList }, root, copy }: { keyspace:
           {canList && <Crumbs root={root} prefix={prefix.text} onOpen={open} />}
         </div>
         {canList
-          ? <Keys key={place} keyspace={name} chosen={key} onOpen={open} onChoose={setKey} {...{ prefix, bytes, turn, copy }} />
+          ? <Keys keyspace={name} chosen={key} onOpen={open} onChoose={setKey} {...{ prefix, bytes, turn, copy }} />
           : <Empty title="Registers cannot be listed">Enter a key to read its value.</Empty>}
       </Card>
       <div class="stack">

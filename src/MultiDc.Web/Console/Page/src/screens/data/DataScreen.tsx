@@ -1,4 +1,3 @@
-import { useState } from 'preact/hooks';
 import type { DataKeyspace, DataKeyspaces } from '../../api/data';
 import { Answered, Empty } from '../../parts/Answered';
 import { Choice } from '../../parts/Choice';
@@ -8,44 +7,41 @@ import { useAnswer } from '../../state/useAnswer';
 import { Browser } from './Browser';
 import { Grains } from './Grains';
 import { Locks } from './Locks';
+import { currentPrefix, goTo } from './place';
 import { Streams } from './Streams';
 
 const views = [['keys', 'Keys'], ['locks', 'Locks'], ['grains', 'Grains'], ['streams', 'Streams']] as const;
 
-function go(keyspace: string, view: string) {
-  location.hash = view !== 'keys' ? addressOf('data', keyspace, view) : addressOf('data', keyspace);
-}
-
 function Keyspace({ keyspace, all }: { keyspace: DataKeyspace; all: DataKeyspace[] }) {
   const { name, prefixes } = keyspace;
   const view = views.find(([id]) => id === route.value[2])?.[0] ?? 'keys';
-  const [chosenRoot, setRoot] = useState('');
-  const root = prefixes.includes(chosenRoot) ? chosenRoot : prefixes[0] ?? '';
+  const prefix = currentPrefix();
+  const root = prefixes.find(one => prefix?.text.startsWith(one)) ?? prefixes[0] ?? '';
   const copy = useLocalCopy();
   const place = JSON.stringify([name, root]);
   return (
     <>
       <div class="row toolbar">
         <label for="keyspace">Keyspace</label>
-        <select id="keyspace" value={name} onChange={event => go(event.currentTarget.value, view)}>
+        <select id="keyspace" value={name} onChange={event => goTo(event.currentTarget.value, view)}>
           {all.map(one => <option key={one.name} value={one.name}>{one.name}</option>)}
         </select>
         {root !== '' && (
           <>
             <label for="root">You may read</label>
-            <select id="root" value={root} onChange={event => setRoot(event.currentTarget.value)}>
-              {prefixes.map(prefix => <option key={prefix} value={prefix}>{prefix}</option>)}
+            <select id="root" value={root} onChange={event => goTo(name, view, { text: event.currentTarget.value })}>
+              {prefixes.map(one => <option key={one} value={one}>{one}</option>)}
             </select>
           </>
         )}
-        <Choice name="Show" options={views} value={view} onChange={next => go(name, next)} />
+        <Choice name="Show" options={views} value={view} onChange={next => goTo(name, next, { text: root })} />
         <span class="quiet end">This screen is read-only.</span>
       </div>
       {copy.note}
       {view === 'locks' && <Locks key={place} keyspace={keyspace} prefix={root} copy={copy} />}
       {view === 'grains' && <Grains key={place} keyspace={keyspace} prefix={root} copy={copy} />}
       {view === 'streams' && <Streams key={place} keyspace={keyspace} prefix={root} copy={copy} />}
-      {view === 'keys' && <Browser key={place} keyspace={keyspace} root={root} copy={copy} />}
+      {view === 'keys' && <Browser key={name} keyspace={keyspace} root={root} prefix={prefix ?? { text: root }} copy={copy} />}
     </>
   );
 }

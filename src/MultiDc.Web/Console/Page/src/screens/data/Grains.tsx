@@ -23,7 +23,7 @@ export function Grains({ keyspace, prefix, copy }: { keyspace: DataKeyspace; pre
   const body = { keyspace: keyspace.name, prefix, after, local: copy.local };
   const answer = useAnswer<ApplicationPage>('api/data/grains', { body, everyMs: 5_000 });
   return (
-    <Answered answer={answer} onLocal={copy.choose}>
+    <Answered answer={answer}>
       {({ applications, next, canShow }) => (
         <div class="stack">
           {applications.map(({ name, mode, clusters }) => (

@@ -6,9 +6,7 @@ import type { LocalCopy } from '../../parts/LocalCopy';
 import { usePages } from '../../parts/Pager';
 import { type Column, Table } from '../../parts/Table';
 import { useAnswer } from '../../state/useAnswer';
-
-/** What somebody has typed, or a folder from an answer, whose bytes need not be text. */
-export interface Prefix { text: string; base64?: string }
+import type { Prefix } from './place';
 
 interface Props {
   keyspace: string;
@@ -21,10 +19,12 @@ interface Props {
   onChoose: (key: BytesIn) => void;
 }
 
+/** The last part of a key. A key that ends with a slash has none, and is shown whole. */
+const nameOf = ({ key, entry }: KeyRow) => (entry ? /[^/]+$/ : /[^/]*\/$/).exec(key.text)?.[0] ?? key.text;
+
 export function Keys({ keyspace, prefix, bytes, chosen, turn, copy, onOpen, onChoose }: Props) {
-  const [after, pager] = usePages();
+  const [after, pager] = usePages(JSON.stringify(bytes));
   const answer = useAnswer<KeyPage>('api/data/keys', { body: { keyspace, prefix: bytes, after, folders: true, local: copy.local }, turn });
-  const folder = prefix.text.slice(0, prefix.text.lastIndexOf('/') + 1);
   const isChosen = (row: KeyRow) => row.key.base64 === chosen?.base64;
   const columns: Column<KeyRow>[] = [
     {
@@ -32,7 +32,7 @@ export function Keys({ keyspace, prefix, bytes, chosen, turn, copy, onOpen, onCh
       cell: ({ key, entry }) => (
         <button type="button" class="link key-name" onClick={() => (entry ? onChoose({ base64: key.base64 }) : onOpen(key))}>
           {entry ? <FileText /> : <Folder />}
-          <span>{(key.text.startsWith(folder) && key.text.slice(folder.length)) || key.text}</span>
+          <span>{nameOf({ key, entry })}</span>
         </button>
       ),
     },
@@ -46,7 +46,7 @@ export function Keys({ keyspace, prefix, bytes, chosen, turn, copy, onOpen, onCh
     },
   ];
   return (
-    <Answered answer={answer} onLocal={copy.choose}>
+    <Answered answer={answer}>
       {({ rows, next }) => (
         <>
           {rows.length > 0

@@ -27,7 +27,7 @@ export function Locks({ keyspace: { name, shardCount }, prefix, copy }: { keyspa
   const tools = !everyMs && <button type="button" onClick={() => setTurn(turn + 1)}><RotateCw />Refresh</button>;
   return (
     <Card title="Locks" note="Including elections and semaphores" tools={tools}>
-      <Answered answer={answer} onLocal={copy.choose}>
+      <Answered answer={answer}>
         {({ locks, next }) => (
           <>
             {locks.length > 0

@@ -4,13 +4,12 @@ import type {
 import { age, count, day, none, size, time } from '../../format';
 import { Answered, Empty } from '../../parts/Answered';
 import { Card } from '../../parts/Card';
-import type { LocalCopy } from '../../parts/LocalCopy';
 import { usePages } from '../../parts/Pager';
 import { type Column, Table } from '../../parts/Table';
 import { useAnswer } from '../../state/useAnswer';
 
 /** The lists are read again only when `turn` changes, because each answer can scan many keys in all shards. */
-export interface ListProps { request: StreamsRequest; turn: number; copy: LocalCopy }
+export interface ListProps { request: StreamsRequest; turn: number }
 
 const progress: Column<Progress>[] = [
   { name: 'Backlog', width: 10, kind: 'number', cell: ({ backlog }) => count(backlog) },
@@ -39,7 +38,7 @@ const parkedColumns: Column<ParkedEvent>[] = [
 
 const nameOfParked = ({ stream, subscription, token }: ParkedEvent) => `${stream} ${subscription} ${token}`;
 
-export function StreamList({ request, turn, copy, onChoose }: ListProps & { onChoose: (stream: string) => void }) {
+export function StreamList({ request, turn, onChoose }: ListProps & { onChoose: (stream: string) => void }) {
   const [after, pager] = usePages();
   const answer = useAnswer<StreamPage>('api/data/streams', { body: { ...request, after }, turn });
   const columns: Column<Stream>[] = [
@@ -52,7 +51,7 @@ export function StreamList({ request, turn, copy, onChoose }: ListProps & { onCh
   ];
   return (
     <Card title="Streams" note="Backlog and lag are those of the slowest subscriber">
-      <Answered answer={answer} onLocal={copy.choose}>
+      <Answered answer={answer}>
         {({ streams, next }) => (
           <>
             {streams.length > 0
@@ -66,12 +65,12 @@ export function StreamList({ request, turn, copy, onChoose }: ListProps & { onCh
   );
 }
 
-export function SubscriptionList({ request, turn, copy, onClose }: ListProps & { onClose: () => void }) {
+export function SubscriptionList({ request, turn, onClose }: ListProps & { onClose: () => void }) {
   const [after, pager] = usePages();
   const answer = useAnswer<SubscriptionPage>('api/data/subscriptions', { body: { ...request, after }, turn });
   return (
     <Card title="Subscriptions" note={request.stream} tools={<button type="button" onClick={onClose}>Back to streams</button>}>
-      <Answered answer={answer} onLocal={copy.choose}>
+      <Answered answer={answer}>
         {({ subscriptions, next }) => (
           <>
             {subscriptions.length > 0
@@ -85,12 +84,12 @@ export function SubscriptionList({ request, turn, copy, onClose }: ListProps & {
   );
 }
 
-export function ParkedList({ request, turn, copy }: ListProps) {
+export function ParkedList({ request, turn }: ListProps) {
   const [after, pager] = usePages();
   const answer = useAnswer<ParkedPage>('api/data/parked', { body: { ...request, after }, turn });
   return (
     <Card title="Parked events" note={<>Retry or discard them with <code>multidc streams</code></>}>
-      <Answered answer={answer} onLocal={copy.choose}>
+      <Answered answer={answer}>
         {({ events, next }) => (
           <>
             {events.length > 0

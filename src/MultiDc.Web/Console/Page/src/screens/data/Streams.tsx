@@ -49,7 +49,7 @@ function Application({ keyspace, known, copy }: { keyspace: string; known: strin
       </form>
       {application === ''
         ? <Card title="Streams"><Empty title="No application">Enter one that uses <code>AddMultiDcStreams()</code>.</Empty></Card>
-        : <Lists key={JSON.stringify([application, behind])} request={request} turn={turn} copy={copy} />}
+        : <Lists key={JSON.stringify([application, behind])} request={request} turn={turn} />}
     </div>
   );
 }
@@ -58,7 +58,7 @@ export function Streams({ keyspace: { name }, prefix, copy }: { keyspace: DataKe
   const answer = useAnswer<ApplicationPage>('api/data/grains', { body: { keyspace: name, prefix, local: copy.local } });
   const absence = <Empty title="Not available in an application's own console">Use <code>multidc streams list</code>.</Empty>;
   return (
-    <Answered answer={answer} onLocal={copy.choose}>
+    <Answered answer={answer}>
       {({ applications, canShow }) => (canShow
         ? <Application keyspace={name} known={applications.map(one => one.name)} copy={copy} />
         : <Card title="Streams">{absence}</Card>)}

@@ -1,28 +1,31 @@
-import { Download } from 'lucide-preact';
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useRef } from 'preact/hooks';
 import type { BytesIn, Entry, ValueAnswer, ValueRequest } from '../../api/data';
-import { Failure, send } from '../../api/request';
-import { age, capital, sentence, size } from '../../format';
+import { age, size } from '../../format';
 import { Answered, Empty } from '../../parts/Answered';
 import { Card, Facts } from '../../parts/Card';
+import { DownloadButton } from '../../parts/DownloadButton';
 import type { LocalCopy } from '../../parts/LocalCopy';
+import { addressOfApplication } from '../../state/applications';
 import { useAnswer } from '../../state/useAnswer';
+import { applicationOfState } from './valueForms';
 import { ValueText } from './ValueText';
-
-async function save(request: ValueRequest) {
-  const content = await (await send('api/data/download', request, AbortSignal.timeout(60_000))).blob();
-  const link = Object.assign(document.createElement('a'), { href: URL.createObjectURL(content), download: 'value.bin' });
-  link.click();
-  setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
-}
 
 // A lease of somebody else is refused, and the audit log would note each try.
 const hidesLease = ({ entry, ttlMs }: ValueAnswer) => entry?.expires === true && ttlMs === null;
 
-function Found({ answer: { ttlMs, shard }, entry }: { answer: ValueAnswer; entry: Entry }) {
+function Found({ keyspace, answer: { key, ttlMs, shard }, entry }: { keyspace: string; answer: ValueAnswer; entry: Entry }) {
+  const name = applicationOfState(key.text);
   return (
     <>
-      <ValueText value={entry.value} isCut={entry.isCut} />
+      {name !== undefined && (
+        <p class="card-body quiet">
+          <span>
+            This is a grain's state. The number at its start is the version of its stored format, and the JSON view leaves it out.
+            The <a class="in-text" href={addressOfApplication({ name, keyspace })}>Applications screen</a> opens states of every format.
+          </span>
+        </p>
+      )}
+      <ValueText value={entry.value} isCut={entry.isCut} header={name === undefined ? '' : '1:'} />
       <Facts class="settings" of={[
         ['Size', size(entry.size)],
         ['Revision', entry.revision],
@@ -36,23 +39,21 @@ function Found({ answer: { ttlMs, shard }, entry }: { answer: ValueAnswer; entry
 }
 
 export function Value({ keyspace, bytes, copy }: { keyspace: string; bytes: BytesIn; copy: LocalCopy }) {
-  const request = { keyspace, key: bytes, local: copy.local };
+  const request: ValueRequest = { keyspace, key: bytes, local: copy.local };
   const answer = useAnswer<ValueAnswer>('api/data/value', { body: request, everyMs: 2_000, isFinal: hidesLease });
-  const [failure, setFailure] = useState<Failure | undefined>(undefined);
-  const download = () => void save(request).then(() => setFailure(undefined), (error: unknown) => setFailure(Failure.of(error)));
+  const tools = answer.value?.entry && <DownloadButton path="api/data/download" request={request} file="value.bin" />;
 
   // On a telephone, the value stands below a long list.
   const top = useRef<HTMLDivElement>(null);
   useEffect(() => { top.current?.scrollIntoView({ block: 'nearest' }); }, []);
   return (
     <div ref={top}>
-      <Card id="value" title="Value" tools={answer.value?.entry && <button type="button" onClick={download}><Download />Download</button>}>
-        {failure && <p class="card-body bad" role="alert">{sentence(capital(failure.message))}</p>}
-        <Answered answer={answer} onLocal={copy.choose}>
+      <Card id="value" title="Value" tools={tools}>
+        <Answered answer={answer}>
           {value => (
             <>
               <p class="card-body mono whole-key">{value.key.text}</p>
-              {value.entry ? <Found answer={value} entry={value.entry} /> : <Empty title="This key does not exist" />}
+              {value.entry ? <Found keyspace={keyspace} answer={value} entry={value.entry} /> : <Empty title="This key does not exist" />}
             </>
           )}
         </Answered>

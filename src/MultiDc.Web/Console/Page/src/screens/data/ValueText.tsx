@@ -1,12 +1,28 @@
 import { useMemo, useState } from 'preact/hooks';
 import type { Bytes } from '../../api/data';
 import { Choice } from '../../parts/Choice';
-import { hexDump, indentJson } from './valueForms';
+import { hexDump, indentBeginning, indentJson } from './valueForms';
 
 type Form = 'Text' | 'JSON' | 'Bytes';
 
-export function ValueText({ value, isCut }: { value: Bytes; isCut: boolean }) {
-  const json = useMemo(() => (value.isText && !isCut ? indentJson(value.text) : undefined), [value.base64, isCut]);
+interface Props {
+  value: Bytes;
+  isCut: boolean;
+  /** True if the whole value is known to be JSON, so that its beginning can be formatted too. */
+  isJson?: boolean;
+  /** Text before the JSON, which the JSON view leaves out. */
+  header?: string;
+}
+
+function findJson({ value, isCut, isJson, header = '' }: Props) {
+  // JSON may have characters that make `text` escape every backslash.
+  if (isJson) return indentBeginning(new TextDecoder().decode(Uint8Array.from(atob(value.base64), byte => byte.charCodeAt(0))));
+  return value.isText && !isCut && value.text.startsWith(header) ? indentJson(value.text.slice(header.length)) : undefined;
+}
+
+export function ValueText(props: Props) {
+  const { value, isCut } = props;
+  const json = useMemo(() => findJson(props), [value.base64, isCut]);
   const forms: Form[] = json ? ['Text', 'JSON', 'Bytes'] : ['Text', 'Bytes'];
   const [chosen, setChosen] = useState<Form | undefined>(undefined);
   const form = chosen && forms.includes(chosen) ? chosen : json ? 'JSON' : value.isText ? 'Text' : 'Bytes';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { hexDump, indentJson } from './valueForms';
+import { applicationOfState, hexDump, indentBeginning, indentJson } from './valueForms';
 
 const indented = (text: string) => indentJson(text)?.map(token => token.text).join('');
 
@@ -28,6 +28,15 @@ test('large numbers keep their digits', () => {
 
 test('deep JSON grows by a bounded factor', () => {
   expect(indented('['.repeat(2000) + ']'.repeat(2000))?.length).toBeLessThan(4000 * 40);
+});
+
+test('truncated JSON is indented, and keeps its last string', () => {
+  expect(indentBeginning('{"a":["b, c: \\').map(token => token.text).join('')).toBe('{\n  "a": [\n    "b, c: \\');
+});
+
+test("only a state's own key names its application", () => {
+  const keys = ['shop/state/{cart/ann}/items', 'shop/state/{cart/ann}/items/holder', 'shop/state/open', 'a/shop/state/{cart/ann}/items'];
+  expect(keys.map(applicationOfState)).toEqual(['shop', undefined, undefined, undefined]);
 });
 
 test('other text is no JSON', () => {

@@ -3,15 +3,24 @@ export interface Token { kind?: 'name' | 'string' | 'literal'; text: string }
 const deepestIndent = 16;
 const bytesPerLine = 8;
 
-/** Indents JSON, or returns undefined for other text. It keeps each token as it is: parsing would round large numbers. */
-export function indentJson(text: string): Token[] | undefined {
+function isJson(text: string) {
   try {
     JSON.parse(text);
+    return true;
   } catch {
-    return undefined;
+    return false;
   }
+}
 
-  const words = text.match(/"(?:[^"\\]|\\.)*"|\{\s*\}|\[\s*\]|[{}[\],:]|[^\s{}[\],:]+/g) ?? [];
+/** Indents JSON, or returns undefined for other text. */
+export const indentJson = (text: string) => (isJson(text) ? indentBeginning(text) : undefined);
+
+/** The application that stores a grain's state under this key. Undefined for other keys. */
+export const applicationOfState = (key: string) => /^([\w.-]+)\/state\/\{[^{}]+\}\/[^/]*$/.exec(key)?.[1];
+
+/** Indents JSON that may be truncated. It keeps each token as it is: parsing would round large numbers. */
+export function indentBeginning(text: string): Token[] {
+  const words = text.match(/"(?:[^"\\]|\\.?)*"?|\{\s*\}|\[\s*\]|[{}[\],:]|[^\s{}[\],:]+/g) ?? [];
   let depth = 0;
   const newLine = (step: number) => `\n${'  '.repeat(Math.min(deepestIndent, depth += step))}`;
   return words.map((word, i): Token => {

@@ -34,7 +34,7 @@ export function Place({ asked, answer, onAsk }: { asked: string; answer: Answer<
         </form>
         <div id="place" role="status">
           {asked
-            ? <Answered answer={answer}>{place => <Found asked={asked} place={place} />}</Answered>
+            ? <Answered answer={{ ...answer, earlier: undefined }}>{place => <Found asked={asked} place={place} />}</Answered>
             : <p class="quiet">The key need not exist.</p>}
         </div>
       </div>

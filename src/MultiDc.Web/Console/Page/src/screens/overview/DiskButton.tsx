@@ -1,5 +1,6 @@
 import { HardDrive, Snail } from 'lucide-preact';
-import { control, playground } from '../../state/playground';
+import { ControlButton } from '../../parts/ControlButton';
+import { playground } from '../../state/playground';
 
 /** Shown only in a playground, while the datacenter runs. */
 export function DiskButton({ name }: { name: string }) {
@@ -8,11 +9,11 @@ export function DiskButton({ name }: { name: string }) {
   const { hasSlowDisk } = datacenter;
   const label = hasSlowDisk ? 'Restore disk' : 'Slow disk';
   return (
-    <button
-      type="button" class={hasSlowDisk ? 'disk primary' : 'disk'} aria-label={`${label} in ${name}`}
-      onClick={() => void control(`datacenters/${encodeURIComponent(name)}/disk/${hasSlowDisk ? 'restore' : 'slow'}`)}
+    <ControlButton
+      class={hasSlowDisk ? 'disk primary' : 'disk'} aria-label={`${label} in ${name}`}
+      action={`datacenters/${encodeURIComponent(name)}/disk/${hasSlowDisk ? 'restore' : 'slow'}`}
     >
       {hasSlowDisk ? <HardDrive /> : <Snail />}{label}
-    </button>
+    </ControlButton>
   );
 }

@@ -34,7 +34,7 @@ export function Instances({ service, copy }: { service: string; copy: LocalCopy 
   return (
     <div ref={top}>
       <Card title={`Instances of ${service}`}>
-        <Answered answer={answer} onLocal={copy.choose}>
+        <Answered answer={answer}>
           {({ instances, next }) => (
             <>
               {instances.length > 0

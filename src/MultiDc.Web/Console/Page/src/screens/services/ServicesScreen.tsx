@@ -61,7 +61,7 @@ export function ServicesScreen() {
     <>
       {copy.note}
       <Card title="Registered services">
-        <Answered answer={answer} onLocal={copy.choose}>
+        <Answered answer={answer}>
           {page => (
             <>
               {page.services.length > 0
