@@ -40,7 +40,7 @@ internal sealed partial class RaftNode
             return Refuse(ProposalRefusal.ConfigurationInvalid, refusal);
         }
 
-        return DescribeWhoLagsBehind(leading.Followers, next) is { } lags
+        return DescribeWhoLagsBehind(leading.Followers, changes, next) is { } lags
             ? Refuse(ProposalRefusal.NotCaughtUp, lags)
             : AppendConfiguration(leading, next);
     }
@@ -87,12 +87,12 @@ internal sealed partial class RaftNode
             Configuration, transition != ConfigurationTransition.JointExplicit, changes, out next, out refusal);
 
     /// <summary>
-    /// A full replica votes only after it has caught up as a learner (§4.2.1). A witness has little to fetch, so it need not. But a
-    /// majority of the new voters must be present and know the group, for two reasons. Without it the change could not be committed. And
-    /// if this leader stopped meanwhile, new members that know no configuration would vote for nobody: the others might never be enough
-    /// to elect a leader.
+    /// A replica votes only after it has caught up as a learner (§4.2.1), and so has stored a configuration. That includes a witness,
+    /// although it has little to fetch. A replica that knows no configuration votes for nobody, so with one more voter lost, the others
+    /// might never be enough to elect a leader. No check of who is present could prevent that, because a loss is noticed late.
+    /// A majority of the new voters must also be present and know the group, or the change could not be committed.
     /// </summary>
-    private string? DescribeWhoLagsBehind(Followers followers, GroupConfiguration next)
+    private string? DescribeWhoLagsBehind(Followers followers, IReadOnlyList<ConfigurationChange> changes, GroupConfiguration next)
     {
         if (!options.RequireCatchUp)
         {
@@ -100,7 +100,8 @@ internal sealed partial class RaftNode
         }
 
         var behind = next.Voters
-            .Where(voter => !Configuration.IsVoter(voter) && !next.IsWitness(voter) && !followers.IsCaughtUp(voter))
+            .Where(voter => !Configuration.IsVoter(voter) && !followers.IsCaughtUp(voter))
+            .Except(changes.Where(static at => at.Kind == ConfigurationChangeKind.AddWitnessAtOnce).Select(static at => at.Replica))
             .ToArray();
         if (behind.Length > 0)
         {

@@ -5,12 +5,13 @@ namespace MultiDc.Raft;
 
 /// <summary>
 /// The bytes of a group configuration: the payload of an <see cref="EntryKind.Configuration"/> entry, and part of a snapshot's metadata.
-/// Whatever carries it brings the checksum. Little-endian, in two format versions; a configuration has one encoding. What version 1 can
-/// say, plain voters, is written in version 1.
+/// Whatever carries it brings the checksum. Little-endian, in three format versions. A configuration has one encoding: the lowest
+/// version that can say it.
 /// <code>
 /// version 1:  0 version=1 | 1 number of voters u8, at least 1 | 2 voter u64, ascending ...
 /// version 2:  0 version=2 | 1 flags u8: 1 auto-leave | 2 least datacenters of a commit u8, at least 1 | 3 number of members u8
 ///             4 members, ascending: replica u64, part u8, datacenter u64 (0 = not told) ...
+/// version 3:  as version 2, with a witness that is a learner, or becomes one when the joint configuration is left
 /// part bits:  1 voter | 2 voter of the outgoing half | 4 learner | 8 learner when the joint configuration is left | 16 witness
 /// </code>
 /// </summary>
@@ -19,8 +20,11 @@ internal static class ConfigurationCodec
     /// <summary>The first byte of a configuration that is nothing but voters.</summary>
     public const byte VotersOnlyFormatVersion = 1;
 
-    /// <summary>The first byte of any other configuration.</summary>
+    /// <summary>The first byte of most other configurations.</summary>
     public const byte FormatVersion = 2;
+
+    /// <summary>The first byte of a configuration with a witness that is a learner. Release 0.6.0 cannot read it.</summary>
+    public const byte WitnessLearnerFormatVersion = 3;
 
     private const int BytesPerMember = 8 + 1 + 8;
 
@@ -59,7 +63,7 @@ internal static class ConfigurationCodec
         }
 
         var members = configuration.Members;
-        output.WriteByte(FormatVersion);
+        output.WriteByte(VersionOf(configuration));
         output.WriteByte(configuration.AutoLeave ? (byte)1 : (byte)0);
         output.WriteByte((byte)configuration.MinCommitDatacenters);
         output.WriteByte((byte)members.Length);
@@ -84,9 +88,11 @@ internal static class ConfigurationCodec
     internal static GroupConfiguration Read(ref CodecReader reader) => reader.Byte() switch
     {
         VotersOnlyFormatVersion => ReadVoters(ref reader),
-        FormatVersion => ReadMembers(ref reader),
+        FormatVersion => ReadMembers(ref reader, FormatVersion),
+        WitnessLearnerFormatVersion => ReadMembers(ref reader, WitnessLearnerFormatVersion),
         var version => throw new CodecException(
-            $"a configuration: format version {version} is unknown, this program knows {VotersOnlyFormatVersion} and {FormatVersion}"),
+            $"a configuration: format version {version} is unknown, "
+            + $"this program knows {VotersOnlyFormatVersion} to {WitnessLearnerFormatVersion}"),
     };
 
     private static GroupConfiguration ReadVoters(ref CodecReader reader)
@@ -105,7 +111,7 @@ internal static class ConfigurationCodec
         return new GroupConfiguration(voters);
     }
 
-    private static GroupConfiguration ReadMembers(ref CodecReader reader)
+    private static GroupConfiguration ReadMembers(ref CodecReader reader, byte version)
     {
         var autoLeave = reader.Boolean();
         var minCommitDatacenters = reader.Byte();
@@ -131,7 +137,8 @@ internal static class ConfigurationCodec
             Datacenters = members.Where(at => !at.Datacenter.IsNotTold).ToImmutableSortedDictionary(at => at.Id, at => at.Datacenter),
             MinCommitDatacenters = minCommitDatacenters,
         };
-        var flaw = configuration.FindFlaw() ?? (IsVotersOnly(configuration) ? "plain voters are said in version 1" : null);
+        var flaw = configuration.FindFlaw()
+            ?? (VersionOf(configuration) == version ? null : $"these members are said in version {VersionOf(configuration)}");
         return flaw is null ? configuration : throw new CodecException($"a configuration that breaks a rule: {flaw}");
 
         ImmutableArray<ReplicaId> With(Part part) => [.. members.Where(member => member.Part.HasFlag(part)).Select(member => member.Id)];
@@ -141,6 +148,17 @@ internal static class ConfigurationCodec
     {
         var id = new ReplicaId(reader.UInt64());
         return id.CompareTo(last) > 0 ? id : throw new CodecException("a configuration whose members do not ascend");
+    }
+
+    private static byte VersionOf(GroupConfiguration configuration)
+    {
+        if (IsVotersOnly(configuration))
+        {
+            return VotersOnlyFormatVersion;
+        }
+
+        var learners = configuration.Learners.Concat(configuration.LearnersNext);
+        return learners.Any(configuration.IsWitness) ? WitnessLearnerFormatVersion : FormatVersion;
     }
 
     private static bool IsVotersOnly(GroupConfiguration configuration) =>

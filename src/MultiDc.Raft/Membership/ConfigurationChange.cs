@@ -10,10 +10,21 @@ internal enum ConfigurationChangeKind
     AddLearner,
 
     /// <summary>A voter that keeps the ids of the log and no state (see <see cref="GroupConfiguration.Witnesses"/>).</summary>
+    /// <remarks>Promotes a learner that <see cref="AddWitnessLearner"/> has added.</remarks>
     AddWitness,
 
     /// <summary>No member any more.</summary>
     Remove,
+
+    /// <summary>A witness that gets the ids of the log and does not vote; demotes a witness that votes.</summary>
+    AddWitnessLearner,
+
+    /// <summary>
+    /// <see cref="AddWitness"/> for a replica that was no learner. Until it has stored a configuration it votes for nobody, so one lost
+    /// voter can leave the group without a leader. It is only for groups with replicas of release 0.6.0, which cannot read the
+    /// configuration that <see cref="AddWitnessLearner"/> makes.
+    /// </summary>
+    AddWitnessAtOnce,
 }
 
 /// <summary>One step of a configuration change. A step to what is already so has no effect.</summary>

@@ -30,7 +30,8 @@ internal sealed class ConfigurationDraft(GroupConfiguration start)
         }
 
         // Also what was removed within this very change has not lost its past.
-        var isWitness = change.Kind == ConfigurationChangeKind.AddWitness;
+        var isWitness = change.Kind is ConfigurationChangeKind.AddWitness or ConfigurationChangeKind.AddWitnessLearner
+            or ConfigurationChangeKind.AddWitnessAtOnce;
         if ((Contains(id) || start.Contains(id)) && witnesses.Contains(id) != isWitness)
         {
             return $"{id} can't become a witness, nor stop being one: remove it and add another";
@@ -43,18 +44,19 @@ internal sealed class ConfigurationDraft(GroupConfiguration start)
 
         switch (change.Kind)
         {
-            case ConfigurationChangeKind.AddVoter:
+            case ConfigurationChangeKind.AddVoter or ConfigurationChangeKind.AddWitness or ConfigurationChangeKind.AddWitnessAtOnce:
                 MakeVoter(id);
                 break;
-            case ConfigurationChangeKind.AddWitness:
-                MakeVoter(id);
-                witnesses.Add(id);
-                break;
-            case ConfigurationChangeKind.AddLearner:
+            case ConfigurationChangeKind.AddLearner or ConfigurationChangeKind.AddWitnessLearner:
                 MakeLearner(id);
                 break;
             default:
                 return $"change kind {(int)change.Kind} is unknown";
+        }
+
+        if (isWitness)
+        {
+            witnesses.Add(id);
         }
 
         return null;

@@ -39,8 +39,9 @@ public sealed record GroupConfiguration
     public ImmutableArray<ReplicaId> LearnersNext { get; init => field = Ascending(value); } = [];
 
     /// <summary>
-    /// Voters that keep only the ids of entries, and no commands or state. They vote and acknowledge, but never lead. In each half they are
-    /// fewer than a majority, so every majority has a full copy. A replica id is that of a witness permanently, or never.
+    /// Members that keep only the ids of entries, and no commands or state. They vote and acknowledge, but never lead. In each half they
+    /// are fewer than a majority, so every majority has a full copy. A new witness is a learner first, like any other replica. A replica id
+    /// is that of a witness permanently, or never.
     /// </summary>
     public ImmutableArray<ReplicaId> Witnesses { get; init => field = Ascending(value); } = [];
 
@@ -70,7 +71,7 @@ public sealed record GroupConfiguration
     /// <summary>Whether the replica gets the log without a vote.</summary>
     public bool IsLearner(ReplicaId id) => Learners.Contains(id);
 
-    /// <summary>Whether the replica votes and holds no state.</summary>
+    /// <summary>Whether the replica is a member that holds no state.</summary>
     public bool IsWitness(ReplicaId id) => Witnesses.Contains(id);
 
     /// <summary>Whether the replica is a member.</summary>
@@ -85,7 +86,7 @@ public sealed record GroupConfiguration
             : !IsJoint && (AutoLeave || LearnersNext.Length > 0) ? "only a joint configuration can be left"
             : Learners.Any(IsVoter) ? "a learner does not vote"
             : LearnersNext.Any(id => Voters.Contains(id) || !OutgoingVoters.Contains(id)) ? "only a voter on its way out becomes a learner"
-            : Witnesses.Any(id => !IsVoter(id) || LearnersNext.Contains(id)) ? "a witness votes and never learns"
+            : Witnesses.Any(id => !Contains(id)) ? "only members are witnesses"
             : HasTooManyWitnesses(Voters) || HasTooManyWitnesses(OutgoingVoters) ? "witnesses are fewer than a majority"
             : Datacenters.Any(at => at.Value.IsNotTold || !Contains(at.Key)) ? "only members stand in datacenters"
             : MinCommitDatacenters is < 1 or > MaxMembers ? "an entry is committed in at least one datacenter"

@@ -32,7 +32,7 @@ internal sealed class LeaderSuspicion(ReplicaPumpSetup setup, RaftNode node, Mem
 
     private bool MayAttempt => pauseTicksLeft == 0;
 
-    private bool HasOneSuccessor => node.Configuration.Voters.Length - node.Configuration.Witnesses.Length == 2;
+    private bool HasOneSuccessor => node.Configuration.Voters.Count(voter => !node.Configuration.IsWitness(voter)) == 2;
 
     // A witness is sent uncommitted entries only while it stands in for a full voter, and then refuses to elect that voter. Leaving the
     // leader would stop both the writes and the catching up, so only a handover can help.

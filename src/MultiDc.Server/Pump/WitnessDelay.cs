@@ -16,7 +16,7 @@ internal sealed class WitnessDelay(RaftNode node, RaftNodeOptions options)
 
     public void Hear(RaftMessage message)
     {
-        if (node.Configuration.IsWitness(message.From))
+        if (node.Configuration.IsWitness(message.From) && node.Configuration.IsVoter(message.From))
         {
             ticksSinceWitnessAnswered = 0;
         }

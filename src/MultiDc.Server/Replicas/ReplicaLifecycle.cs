@@ -37,7 +37,7 @@ internal sealed partial class ReplicaLifecycle : IAsyncDisposable
         (this.claims, this.pumps, this.locals, this.policies, this.logger) = (claims, pumps, locals, policies, logger);
         Activation = New<ReplicaActivation>(address, deactivate);
         Memory = New<PeerRecords>(Activation);
-        Admission = new(address, claims, formerSeats.Contains, time, logger);
+        Admission = new(address, claims, formerSeats.Contains, () => policies.Ring.Members, time, logger);
         Entry = New<GroupEntry>(Activation, Memory, Admission);
         opener = New<ReplicaOpener>(Activation);
         farewell = New<ReplicaFarewell>(Activation);

@@ -102,15 +102,20 @@ public sealed class CodecTests
     [InlineData("02000102 0600000000000000 01 0100000000000000 0500000000000000 01 0100000000000000", "descending members")]
     [InlineData("02000100 00", "a byte after the end")]
     [InlineData("0100", "version 1 without voters")]
-    [InlineData("03000100", "an unknown version")]
+    [InlineData("02000102 0500000000000000 01 0000000000000000 0600000000000000 14 0000000000000000", "a witness that learns in version 2")]
+    [InlineData("03000102 0500000000000000 01 0000000000000000 0600000000000000 04 0000000000000000", "no witness learns in version 3")]
+    [InlineData("03000102 0500000000000000 01 0000000000000000 0600000000000000 10 0000000000000000", "a witness that is no member")]
+    [InlineData("04000100", "an unknown version")]
     public void Impossible_configurations_are_refused(string hex, string why) =>
         Assert.True(Decoded(() => ConfigurationCodec.Decode(Convert.FromHexString(hex.Replace(" ", "", StringComparison.Ordinal)))) is null, why);
 
     [Fact]
-    public void Version_1_is_written_for_plain_voters_and_version_2_for_anything_else() => Generate.Configuration.Sample(configuration =>
+    public void The_lowest_version_that_can_say_a_configuration_is_written() => Generate.Configuration.Sample(configuration =>
     {
         var isPlain = configuration.Voters.Length > 0 && configuration.ToString() == $"voters=({string.Join(' ', configuration.Voters)})";
-        return Encode(configuration, ConfigurationCodec.Encode)[0] == (isPlain ? 1 : 2);
+        var doAllWitnessesVote = configuration.Witnesses.All(id => configuration.IsVoter(id) && !configuration.LearnersNext.Contains(id));
+        var withParts = doAllWitnessesVote ? 2 : 3;
+        return Encode(configuration, ConfigurationCodec.Encode)[0] == (isPlain ? 1 : withParts);
     });
 
     [Fact]

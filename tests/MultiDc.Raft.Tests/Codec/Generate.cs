@@ -16,7 +16,7 @@ internal static class Generate
     /// <summary>Plain voters in half of the cases, otherwise anything without a flaw.</summary>
     public static readonly Gen<GroupConfiguration> Configuration = Gen.OneOf(
         Gen.ULong[1, ulong.MaxValue].HashSet[1, 9].Select(voters => new GroupConfiguration(voters.Select(value => new ReplicaId(value)))),
-        Gen.Select(Gen.ULong[1, ulong.MaxValue].HashSet[0, 9], Gen.Int[0, 9].Array[9], Gen.ULong[1, 3].Array[9], Gen.Bool, Gen.Int[1, 3])
+        Gen.Select(Gen.ULong[1, ulong.MaxValue].HashSet[0, 9], Gen.Int[0, 11].Array[9], Gen.ULong[1, 3].Array[9], Gen.Bool, Gen.Int[1, 3])
             .Select(Assembled)
             .Where(configuration => configuration.FindFlaw() is null));
 
@@ -80,10 +80,10 @@ internal static class Generate
         return GroupConfiguration.None with
         {
             Voters = With(0, 1, 2, 3, 4),
-            OutgoingVoters = With(3, 4, 5, 6, 7),
-            Learners = With(8, 9),
-            LearnersNext = With(6),
-            Witnesses = With(2, 4, 7),
+            OutgoingVoters = With(3, 4, 5, 6, 7, 11),
+            Learners = With(8, 9, 10),
+            LearnersNext = With(6, 11),
+            Witnesses = With(2, 4, 7, 10, 11),
             AutoLeave = tells && With(3, 4, 5, 6, 7).Length > 0,
             Datacenters = ids.Select((id, at) => (id, at)).Where(_ => tells).ToImmutableSortedDictionary(m => m.id, m => new DatacenterTag(places[m.at])),
             MinCommitDatacenters = tells && ids.Length > 0 ? minCommitDatacenters : 1,

@@ -100,6 +100,14 @@ public sealed class GoldenTests
         Assert.Equal(GroupConfiguration.None, ConfigurationCodec.Decode(none));
     }
 
+    [Fact]
+    public void Configurations_of_version_3_keep_their_bytes()
+    {
+        var moving = Configuration with { Learners = [new ReplicaId(4)], Witnesses = [new ReplicaId(3), new ReplicaId(4)] };
+        var bytes = Golden("GroupConfiguration3", CodecTests.Encode(moving, ConfigurationCodec.Encode));
+        Assert.Equal(moving, ConfigurationCodec.Decode(bytes));
+    }
+
     private static byte[] Golden(string name, byte[] actual)
     {
         var path = Path.Combine(SourceFolder.Of("Golden"), name + ".hex");

@@ -98,6 +98,8 @@ internal sealed partial class Cluster
         var kind = random.Next(0, 4) switch
         {
             0 => ConfigurationChangeKind.Remove,
+            1 when cast.IsWitness(id) => ConfigurationChangeKind.AddWitnessLearner,
+            2 when cast.IsWitness(id) => ConfigurationChangeKind.AddWitnessAtOnce,
             _ when cast.IsWitness(id) => ConfigurationChangeKind.AddWitness,
             1 => ConfigurationChangeKind.AddLearner,
             _ => ConfigurationChangeKind.AddVoter,

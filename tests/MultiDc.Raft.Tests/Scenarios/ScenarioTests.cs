@@ -147,7 +147,7 @@ public sealed class ScenarioTests
         }
     }
 
-    /// <summary>"change 1 [explicit|implicit] +4 ~5 w6 -2": a voter, a learner, a witness, removed.</summary>
+    /// <summary>"change 1 [explicit|implicit] +4 ~5 w6 l7 -2": a voter, a learner, a witness, a witness that learns, removed.</summary>
     private void Change(string[] args)
     {
         var transition = args[1] switch
@@ -162,6 +162,7 @@ public sealed class ScenarioTests
                 '+' => ConfigurationChangeKind.AddVoter,
                 '~' => ConfigurationChangeKind.AddLearner,
                 'w' => ConfigurationChangeKind.AddWitness,
+                'l' => ConfigurationChangeKind.AddWitnessLearner,
                 _ => ConfigurationChangeKind.Remove,
             },
             Id(word[1..])));

@@ -44,6 +44,24 @@ public sealed class MovedReplicaTests(ITestOutputHelper output)
 
     [Fact]
     [Trait("Group", "faults")]
+    public async Task A_witness_moves_as_a_learner_and_then_a_full_datacenter_may_be_lost()
+    {
+        await using var cluster = await BriefCluster.StartAsync(new() { Witnesses = ["dc3"], ExtraSiloIn = ["dc3"], ShardCount = 1 });
+        var writes = new AcknowledgedWrites();
+        await writes.WriteAsync(cluster.Client, 20);
+        var before = (await cluster.WaitUntilAllRunAsync()).Single(static s => s.Replica == "default/0@dc3");
+        Assert.True(ReplicaAddress.TryParse(before.Replica, out var seat));
+        await MoveAsync(cluster, seat, cluster.Silos.Single(silo => silo.Datacenter == seat.Datacenter && silo.Name != before.Silo));
+        Assert.Contains(cluster.Log.Lines, static line => line.Contains("AddWitnessLearner", StringComparison.Ordinal));
+        Assert.Equal("Witness", (await cluster.WaitUntilAllRunAsync()).Single(static s => s.Replica == "default/0@dc3").Role);
+
+        await Task.WhenAll(cluster.Silos.Where(static silo => silo.Datacenter.Value == "dc1").Select(static silo => silo.CrashAsync()));
+        await writes.WriteAsync(cluster.Clients[Dc2], 20);
+        await writes.RequireAllAsync(cluster.Clients[Dc2]);
+    }
+
+    [Fact]
+    [Trait("Group", "faults")]
     public async Task All_replicas_of_a_shard_move_at_the_same_time()
     {
         await using var cluster = await BriefCluster.StartAsync(new() { SilosPerDatacenter = 2, ShardCount = 1 });

@@ -1,4 +1,5 @@
 using MultiDc.Raft;
+using MultiDc.Ring;
 using MultiDc.Server.Basics;
 using MultiDc.Server.Replicas.Replacements;
 
@@ -14,6 +15,8 @@ public sealed class ReplacementPlanTests
     private static readonly ReplicaId Old = GroupMembers.IdOf(B);
     private static readonly ReplicaId Next = GroupMembers.IdOf(B, new Guid(1, 0, 0, new byte[8]));
     private static readonly ReplicaId Later = GroupMembers.IdOf(B, new Guid(2, 0, 0, new byte[8]));
+    private static readonly RingMember Upgraded = new("new", A, 1) { Protocol = 7 };
+    private static readonly RingMember NotUpgraded = new("old", C, 1) { Protocol = 6 };
 
     [Fact]
     public void It_learns_first_then_takes_the_vote_of_the_old_one_and_is_settled()
@@ -150,14 +153,45 @@ public sealed class ReplacementPlanTests
     }
 
     [Fact]
-    public void A_witness_is_replaced_by_a_witness_at_once()
+    public void A_witness_learns_first_too()
     {
         var withWitness = Founded with { Witnesses = [Old] };
-        var settled = Left(Carry(withWitness, Plan(withWitness, Next, isWitness: true)));
+        var learning = Carry(withWitness, Plan(withWitness, Next, isWitness: true));
+        Assert.True(learning.IsLearner(Next) && learning.IsWitness(Next), "violation: a witness votes before it knows the group");
+        Assert.Equal(withWitness.Voters.AsEnumerable(), learning.Voters.AsEnumerable());
+
+        var settled = Left(Carry(learning, Plan(learning, Next, isWitness: true)));
         Assert.Equal([Next], settled.Witnesses.AsEnumerable());
-        Assert.Equal(3, settled.Members.Length);
+        Assert.Equal(new[] { GroupMembers.IdOf(A), Next, GroupMembers.IdOf(C) }.Order(), settled.Voters.AsEnumerable());
         Assert.True(Plan(settled, Next, isWitness: true).IsSettled);
-        Assert.Equal([Later], Left(Carry(settled, Plan(settled, Later, isWitness: true))).Witnesses.AsEnumerable());
+        Assert.Equal([Later], Replaced(settled, Later, isWitness: true).Witnesses.AsEnumerable());
+
+        // Its store is lost while it learns.
+        Assert.Equal(Replaced(withWitness, Later, isWitness: true), Replaced(learning, Later, isWitness: true));
+    }
+
+    [Fact]
+    public void Beside_a_silo_of_the_previous_release_a_witness_is_replaced_in_configurations_that_it_reads()
+    {
+        var withWitness = Founded with { Witnesses = [Old] };
+        var plan = ReplacementPlan.Next(withWitness, true, Replica, Next, isWitness: true, [Upgraded, NotUpgraded]);
+        Assert.Equal(ConfigurationChangeKind.AddWitnessAtOnce, plan.Changes[0].Kind);
+        var joint = Carry(withWitness, plan);
+        Assert.Equal(Replaced(withWitness, Next, isWitness: true), Left(joint));
+        Assert.All([joint, Left(joint)], static configuration =>
+        {
+            var bytes = new System.Buffers.ArrayBufferWriter<byte>();
+            ConfigurationCodec.Encode(configuration, bytes);
+            Assert.Equal(2, bytes.WrittenSpan[0]);
+        });
+    }
+
+    [Fact]
+    public void A_witness_waits_while_the_silos_are_unknown_or_it_could_only_be_a_learner_beside_an_old_one()
+    {
+        var unknown = ReplacementPlan.Next(Founded with { Witnesses = [Old] }, true, Replica, Next, isWitness: true, []);
+        var emptySeat = ReplacementPlan.Next(new GroupMembers([A, C]).Configuration, true, Replica, Next, isWitness: true, [NotUpgraded]);
+        Assert.All([unknown, emptySeat], static plan => Assert.True(plan is { Changes.Count: 0, IsSettled: false, Refusal: null }));
     }
 
     [Theory]
@@ -166,8 +200,9 @@ public sealed class ReplacementPlanTests
     public void A_witness_takes_no_full_replicas_place_nor_the_other_way_round_also_when_it_has_the_vote_already(bool wasWitness)
     {
         var founded = wasWitness ? Founded with { Witnesses = [Old] } : Founded;
-        var settled = wasWitness ? Left(Carry(founded, Plan(founded, Next, isWitness: true))) : Replaced(founded, Next);
-        foreach (var (configuration, next) in new[] { (founded, Next), (settled, Next), (settled, Later) })
+        var learning = Carry(founded, Plan(founded, Next, wasWitness));
+        var settled = Replaced(founded, Next, wasWitness);
+        foreach (var (configuration, next) in new[] { (founded, Next), (learning, Next), (settled, Next), (settled, Later) })
         {
             var plan = Plan(configuration, next, isWitness: !wasWitness);
             Assert.NotNull(plan.Refusal);
@@ -178,7 +213,7 @@ public sealed class ReplacementPlanTests
     }
 
     private static ReplacementPlan Plan(GroupConfiguration configuration, ReplicaId next, bool isWitness = false) =>
-        ReplacementPlan.Next(configuration, isCommitted: true, Replica, next, isWitness);
+        ReplacementPlan.Next(configuration, isCommitted: true, Replica, next, isWitness, [Upgraded]);
 
     private static GroupConfiguration Carry(GroupConfiguration configuration, ReplacementPlan plan)
     {
@@ -197,9 +232,9 @@ public sealed class ReplacementPlanTests
         return next;
     }
 
-    private static GroupConfiguration Replaced(GroupConfiguration configuration, ReplicaId next)
+    private static GroupConfiguration Replaced(GroupConfiguration configuration, ReplicaId next, bool isWitness = false)
     {
-        var learning = Carry(configuration, Plan(configuration, next));
-        return Left(Carry(learning, Plan(learning, next)));
+        var learning = Carry(configuration, Plan(configuration, next, isWitness));
+        return Left(Carry(learning, Plan(learning, next, isWitness)));
     }
 }

@@ -1,4 +1,5 @@
 using MultiDc.Raft;
+using MultiDc.Ring;
 using MultiDc.Server.Basics;
 using MultiDc.Server.Replicas.Replacements;
 
@@ -67,6 +68,25 @@ public sealed class ReplicaSetPlanTests
         var plan = ReplacementPlan.Next(again, true, replica, Later, isWitness: false);
         Assert.True(plan is { Changes.Count: 0, IsSettled: false }, "violation: one voter more, although the others are not ready");
         Assert.Equal(new[] { Founder, OfB, Later }.Order(), Left(Carry(again, Plan(again, A, B, C))).Voters.AsEnumerable());
+    }
+
+    [Fact]
+    public void A_witness_whose_removal_is_taken_back_learns_and_then_votes_as_a_witness()
+    {
+        var removed = new GroupMembers([A, B]).Configuration;
+        Assert.Equal([new ReplicaPlace(C)], Plan(removed, A, B, C).Missing);
+
+        var learning = Carry(removed, Admit(removed));
+        Assert.True(learning.IsLearner(OfC));
+        Assert.Empty(Admit(learning).Changes);
+
+        var back = Left(Carry(learning, Plan(learning, A, B, C)));
+        Assert.True(back.IsVoter(OfC) && back.IsWitness(OfC));
+        Assert.True(Plan(back, A, B, C).IsDone);
+        Assert.True(Admit(back).IsSettled);
+
+        static ReplacementPlan Admit(GroupConfiguration group) => ReplacementPlan.Next(
+            group, true, new(new("kv", 0), C), OfC, isWitness: true, [new RingMember("silo", A, 1) { Protocol = SiloProtocol.Current }]);
     }
 
     [Fact]

@@ -174,6 +174,8 @@ public sealed class PumpMembershipTests
         var witness = group.Replicas[2];
         var session = group.OpenSession(leader);
         Assert.IsType<Applied>(group.Put(leader, session, 1, "k", "1"));
+        Assert.IsType<Applied>(Change(group, leader, ConfigurationChangeKind.AddWitnessLearner, witness));
+        group.Tick(5);
         Assert.IsType<Applied>(Change(group, leader, ConfigurationChangeKind.AddWitness, witness));
         Assert.IsType<Applied>(group.Put(leader, session, 2, "k", "2"));
 
@@ -208,7 +210,8 @@ public sealed class PumpMembershipTests
         PumpGroup.Crash(group.Followers.First(replica => replica != witness));
 
         // Nobody has missed the other yet, or the change would be refused.
-        var changing = leader.Pump!.ChangeConfigurationAsync([new(ConfigurationChangeKind.AddWitness, witness.Id)], ConfigurationTransition.Auto);
+        var changing = leader.Pump!.ChangeConfigurationAsync(
+            [new(ConfigurationChangeKind.AddWitnessAtOnce, witness.Id)], ConfigurationTransition.Auto);
         group.Tick(60);
         Assert.IsType<Applied>(PumpGroup.Done(changing));
         Assert.IsType<Applied>(group.Put(leader, session, 2, "k", "2"));

@@ -4,7 +4,7 @@ namespace MultiDc.Simulation;
 
 /// <summary>
 /// While replicas move, each seat has exactly one voter in each configuration. Otherwise the loss of one datacenter could take too many.
-/// Whoever gets a vote has the log up to the configuration in which it was a learner (§4.2.1), unless it is a witness.
+/// Whoever gets a vote has the log up to the configuration in which it was a learner (§4.2.1).
 /// And a Raft id belongs to one store for ever.
 /// </summary>
 internal sealed class SeatsHaveVoters(SimulatedWorld world)
@@ -30,7 +30,7 @@ internal sealed class SeatsHaveVoters(SimulatedWorld world)
             Report($"{leader} writes {next}, whose voters have {taken} of {seats.Length} seats");
         }
 
-        foreach (var voter in next.Voters.Where(voter => !before.IsVoter(voter) && !next.IsWitness(voter)).Select(world.ReplicaWith))
+        foreach (var voter in next.Voters.Where(voter => !before.IsVoter(voter)).Select(world.ReplicaWith))
         {
             if (!voter.IsLost
                     && !(voter.Disk.Replicas.TryGetValue(voter.StoreName, out var image) && image.Durable?.LastIndex >= beforeAt.Value))

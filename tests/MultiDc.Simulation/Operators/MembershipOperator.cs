@@ -85,14 +85,10 @@ internal sealed class MembershipOperator(SimulatedWorld world, RunRandom random)
             return;
         }
 
-        if (isPossible && process.Pump is { } pump && DependsOnUnnoticedLoss(pump.Node, next!))
-        {
-            return;
-        }
-
         foreach (var newcomer in changes.Where(change => !current.Contains(change.Replica) && change.Kind != ConfigurationChangeKind.Remove))
         {
-            Prepare(world.ReplicaWith(newcomer.Replica), newcomer.Kind == ConfigurationChangeKind.AddWitness);
+            var isWitness = newcomer.Kind is ConfigurationChangeKind.AddWitness or ConfigurationChangeKind.AddWitnessLearner;
+            Prepare(world.ReplicaWith(newcomer.Replica), isWitness);
         }
 
         BeginAsking();
@@ -106,16 +102,6 @@ internal sealed class MembershipOperator(SimulatedWorld world, RunRandom random)
                 leaving.UnionWith(changes.Where(static c => c.Kind == ConfigurationChangeKind.Remove).Select(static c => c.Replica));
             }
         });
-    }
-
-    // A newcomer cannot vote until it knows the group, so the leader requires a majority of the other voters. But for an election timeout,
-    // or for as long as its process is paused, it cannot know that a voter that has answered it is lost.
-    private bool DependsOnUnnoticedLoss(RaftNode leader, GroupConfiguration next)
-    {
-        ReplicaId[] lost = [.. next.Voters.Where(id => world.ReplicaWith(id).IsLost)];
-        var able = next.Voters.Except(lost).Count(leader.Configuration.Contains);
-        var isUnnoticed = !leader.IsQuiesced && lost.Any(id => leader.Hears(id) && leader.MatchOf(id) is not null);
-        return isUnnoticed && able <= next.Voters.Length / 2;
     }
 
     private void BeginAsking()
@@ -156,10 +142,10 @@ internal sealed class MembershipOperator(SimulatedWorld world, RunRandom random)
         return random.Next(8) switch
         {
             0 or 1 => Newcomer(current, mayVoteAtOnce: false),
-            2 or 3 => Of(ConfigurationChangeKind.AddVoter, current.Learners),
+            2 or 3 => PromoteOne(current),
             4 => Of(ConfigurationChangeKind.AddLearner, [.. current.Voters.Where(v => !current.IsWitness(v))]),
             5 => Of(ConfigurationChangeKind.Remove, members),
-            6 => [.. Of(ConfigurationChangeKind.AddVoter, current.Learners), .. Of(ConfigurationChangeKind.Remove, current.Voters)],
+            6 => [.. PromoteOne(current), .. Of(ConfigurationChangeKind.Remove, current.Voters)],
             _ => [.. Newcomer(current, mayVoteAtOnce: true), .. Of(ConfigurationChangeKind.Remove, current.Learners), .. Of(ConfigurationChangeKind.AddLearner, current.Voters)],
         };
     }
@@ -170,7 +156,7 @@ internal sealed class MembershipOperator(SimulatedWorld world, RunRandom random)
         var staying = sets.Next(3);
         return
         [
-            .. current.Learners.Select(static id => new ConfigurationChange(ConfigurationChangeKind.AddVoter, id)),
+            .. current.Learners.Select(id => Promote(current, id)),
             .. current.Voters.Where(_ => staying == 0 || (staying == 1 && sets.OneIn(2)))
                 .Select(static id => new ConfigurationChange(ConfigurationChangeKind.Remove, id)),
         ];
@@ -178,7 +164,7 @@ internal sealed class MembershipOperator(SimulatedWorld world, RunRandom random)
 
     private List<ConfigurationChange> ReplaceOrRemove(GroupConfiguration current, ReplicaId lost)
     {
-        var learner = Of(ConfigurationChangeKind.AddVoter, current.Learners);
+        var learner = PromoteOne(current);
         return learner.Count == 0 && current.Voters.Length <= 3 ? Newcomer(current, mayVoteAtOnce: false) : [.. learner, new(ConfigurationChangeKind.Remove, lost)];
     }
 
@@ -192,11 +178,21 @@ internal sealed class MembershipOperator(SimulatedWorld world, RunRandom random)
 
         var spare = random.Pick(spares);
         var isWitness = spare.IsWitness ?? (plan.WitnessOneIn > 0 && random.OneIn(plan.WitnessOneIn));
-        var kind = isWitness ? ConfigurationChangeKind.AddWitness
-            : mayVoteAtOnce && random.OneIn(2) ? ConfigurationChangeKind.AddVoter
-            : ConfigurationChangeKind.AddLearner;
+        var learner = isWitness ? ConfigurationChangeKind.AddWitnessLearner : ConfigurationChangeKind.AddLearner;
+
+        // The leader must refuse a vote for a replica that was no learner.
+        var kind = mayVoteAtOnce && random.OneIn(2) ? VoterKind(isWitness) : learner;
         return [new(kind, spare.Id, GroupShape.TagOf(spare.Datacenter))];
     }
+
+    private List<ConfigurationChange> PromoteOne(GroupConfiguration current) =>
+        current.Learners.IsEmpty ? [] : [Promote(current, random.Pick(current.Learners))];
+
+    private static ConfigurationChange Promote(GroupConfiguration current, ReplicaId learner) =>
+        new(VoterKind(current.IsWitness(learner)), learner);
+
+    private static ConfigurationChangeKind VoterKind(bool isWitness) =>
+        isWitness ? ConfigurationChangeKind.AddWitness : ConfigurationChangeKind.AddVoter;
 
     private List<ConfigurationChange> Of(ConfigurationChangeKind kind, IReadOnlyList<ReplicaId> among) =>
         among.Count == 0 ? [] : [new(kind, random.Pick(among))];

@@ -42,6 +42,9 @@ internal sealed class SeatedGroup
 
     public static ShardId Shard { get; } = new("kv", 0);
 
+    /// <summary>The ring's silos, as far as the product asks for them: all run this release.</summary>
+    public static ImmutableArray<RingMember> Silos { get; } = [new("silo", DatacenterAt(0), 1) { Protocol = SiloProtocol.Current }];
+
     public SimulatedWorld World { get; }
 
     public ShardDescriptor Descriptor { get; }
@@ -191,7 +194,7 @@ internal sealed class SeatedGroup
     // The simulated ring never forgets a home, like one with three replicas.
     private static RingSnapshot WithoutIntroductions(RingSnapshot ring) => ring with
     {
-        Members = [new("silo", DatacenterAt(0), 1) { Protocol = SiloProtocol.Current }],
+        Members = Silos,
         RingShard = new(ShardId.Ring.Keyspace, 1, [DatacenterAt(0), DatacenterAt(1), DatacenterAt(2)]),
     };
 

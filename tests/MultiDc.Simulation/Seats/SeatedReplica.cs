@@ -49,7 +49,7 @@ internal sealed partial class SeatedReplica
         founder = new(
             store, records, claims, introductions, links, links.Grains, new(group.World.Metrics), replica.Clock, group.World.Logger);
         judge = new(store, records, group.World.Metrics, replica.Clock, group.World.Logger);
-        admission = new(Address, claims, static _ => false, replica.Clock, group.World.Logger);
+        admission = new(Address, claims, static _ => false, static () => SeatedGroup.Silos, replica.Clock, group.World.Logger);
     }
 
     /// <summary>The group's members, as this replica knows their places.</summary>

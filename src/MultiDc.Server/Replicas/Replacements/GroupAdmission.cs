@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using MultiDc.Ring;
 using MultiDc.Server.Basics;
 using MultiDc.Server.Pump;
@@ -9,7 +10,8 @@ namespace MultiDc.Server.Replicas.Replacements;
 /// Adds a replica's new home to the group that this replica leads, one step with every call. <see cref="GroupJoiner"/> makes the calls.
 /// </summary>
 internal sealed partial class GroupAdmission(
-    ReplicaAddress leader, HomeClaims claims, Func<ReplicaAddress, bool> isFormer, TimeProvider time, ILogger logger)
+    ReplicaAddress leader, HomeClaims claims, Func<ReplicaAddress, bool> isFormer, Func<ImmutableArray<RingMember>> silos,
+    TimeProvider time, ILogger logger)
 {
     private ulong lastChange;
     private int denials;
@@ -161,7 +163,7 @@ internal sealed partial class GroupAdmission(
             return new(JoinOutcome.NotLeader, pump?.Status.Configuration.Contains(next) == true, $"replica {leader} is not the leader");
         }
 
-        var plan = ReplacementPlan.Next(status.Configuration, status.IsConfigurationCommitted, replica, next, isWitness);
+        var plan = ReplacementPlan.Next(status.Configuration, status.IsConfigurationCommitted, replica, next, isWitness, silos());
         if (plan.Refusal is { } refusal)
         {
             return new(JoinOutcome.Refused, false, refusal);

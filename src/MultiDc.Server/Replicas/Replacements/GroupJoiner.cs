@@ -130,7 +130,7 @@ internal sealed partial class GroupJoiner(
                     refused.TrySetResult(new Refused($"replica {replica}: {reply.Detail}"));
                     return true;
                 case { Outcome: JoinOutcome.NotLeader, IsMember: true }:
-                    // A witness becomes a member without having a log. If the leader is gone then, the next election may need this vote.
+                    // The group has added it, and the leader may be gone. Then the next election may need this vote.
                     member.TrySetResult();
                     break;
                 case { Outcome: JoinOutcome.UnderWay } reply:

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using MultiDc.Ring;
 using MultiDc.Server.Basics;
 
 namespace MultiDc.Server.Replicas.Replacements;
@@ -13,20 +15,26 @@ internal sealed record ReplacementPlan(IReadOnlyList<ConfigurationChange> Change
     /// <summary>True if a later member has the vote of the replica's seat.</summary>
     public bool IsOutdated { get; private init; }
 
+    // Release 0.6.0 cannot read a configuration in which a witness is a learner.
+    private const int ProtocolWithWitnessLearners = 7;
+
     private static readonly ReplacementPlan Wait = new([], false);
     private static readonly ReplacementPlan Settled = new([], true);
     private static readonly ReplacementPlan Outdated = new([], false) { IsOutdated = true };
 
     /// <summary>
     /// The new member is first a learner, which has no vote. When it has caught up, one joint change makes it a voter and removes the old
-    /// member. So the group never has more voters than it was founded with. A witness has no state, so it need not catch up.
+    /// member. So the group never has more voters than it was founded with, and no voter that does not know the group.
     /// </summary>
     /// <param name="configuration">The current members.</param>
     /// <param name="isCommitted">True if the current members are committed. Otherwise the next leader may undo the last change.</param>
     /// <param name="replica">The replica.</param>
     /// <param name="next">The Raft id of the replica on its new home.</param>
     /// <param name="isWitness">True if the new home is configured as a witness.</param>
-    public static ReplacementPlan Next(GroupConfiguration configuration, bool isCommitted, ReplicaAddress replica, ReplicaId next, bool isWitness)
+    /// <param name="silos">The silos of the ring. A new witness waits until they are known.</param>
+    public static ReplacementPlan Next(
+        GroupConfiguration configuration, bool isCommitted, ReplicaAddress replica, ReplicaId next, bool isWitness,
+        ImmutableArray<RingMember> silos = default)
     {
         if (configuration.IsJoint || !isCommitted)
         {
@@ -40,24 +48,41 @@ internal sealed record ReplacementPlan(IReadOnlyList<ConfigurationChange> Change
         }
 
         var others = configuration.Members.Where(id => id != next && IsThere(id)).ToArray();
-        var removals = others.Select(static id => new ConfigurationChange(ConfigurationChangeKind.Remove, id));
-        var wasWitness = configuration.IsVoter(next) ? configuration.IsWitness(next) : others.Any(configuration.IsWitness);
-        if (wasWitness != isWitness)
+        if (others.Append(next).Any(id => configuration.Contains(id) && configuration.IsWitness(id) != isWitness))
         {
-            return new([], false) { Refusal = wasWitness
-                ? "it was a witness, but its new silo is configured as a full datacenter's"
-                : "it held data, but its new silo is configured as a witness" };
+            return new([], false) { Refusal = isWitness
+                ? "it held data, but its new silo is configured as a witness"
+                : "it was a witness, but its new silo is configured as a full datacenter's" };
         }
 
-        return configuration.IsVoter(next) ? (others.Length == 0 ? Settled : new([.. removals], false))
-            : isWitness ? new([Add(ConfigurationChangeKind.AddWitness), .. removals], false)
+        var removals = others.Select(static id => new ConfigurationChange(ConfigurationChangeKind.Remove, id));
+        if (configuration.IsVoter(next))
+        {
+            return others.Length == 0 ? Settled : new([.. removals], false);
+        }
 
-            // Nobody had the seat before. Then the group gets all its new voters in one change, see ReplicaSetPlan.
-            : configuration.IsLearner(next) && !others.Any(configuration.IsVoter) ? Wait
-            : configuration.IsLearner(next) ? new([Add(ConfigurationChangeKind.AddVoter), .. removals], false)
+        // If no other member has the seat's vote, the group gets all its new voters in one change, see ReplicaSetPlan.
+        var takesVoteOver = others.Any(configuration.IsVoter);
+        if (configuration.IsLearner(next))
+        {
+            var promotion = Add(isWitness ? ConfigurationChangeKind.AddWitness : ConfigurationChangeKind.AddVoter);
+            return takesVoteOver ? new([promotion, .. removals], false) : Wait;
+        }
 
-            // Earlier attempts may have left learners whose stores are lost too. Remove them first, so that nobody waits for them.
-            : new([Add(ConfigurationChangeKind.AddLearner), .. removals.Where(removal => configuration.IsLearner(removal.Replica))], false);
+        if (isWitness && silos.IsDefaultOrEmpty)
+        {
+            return Wait;
+        }
+
+        // This cannot wait for the end of the upgrade, which may need the witness first: to be safe, or to drain the last old silo.
+        if (isWitness && silos.Any(static silo => silo.Protocol < ProtocolWithWitnessLearners))
+        {
+            return takesVoteOver ? new([Add(ConfigurationChangeKind.AddWitnessAtOnce), .. removals], false) : Wait;
+        }
+
+        // Earlier attempts may have left learners whose stores are lost too. Remove them first, so that nobody waits for them.
+        var learner = Add(isWitness ? ConfigurationChangeKind.AddWitnessLearner : ConfigurationChangeKind.AddLearner);
+        return new([learner, .. removals.Where(removal => configuration.IsLearner(removal.Replica))], false);
 
         // Members that had the seat before, or were to have it. A later one may take it over from this replica.
         bool IsThere(ReplicaId id) => IsOfSeat(id) && Seats.TurnOf(PlaceOf(id)) <= replica.Turn();

@@ -50,12 +50,16 @@ internal sealed record ReplicaSetPlan(IReadOnlyList<ConfigurationChange> Changes
 
         ConfigurationChange[] changes =
         [
-            .. newcomers.Select(at =>
-                new ConfigurationChange(ConfigurationChangeKind.AddVoter, at.Value[^1], GroupMembers.TagOf(at.Key.Datacenter))),
+            .. newcomers.Select(at => Promote(at.Value[^1], at.Key)),
             .. configuration.Members.Where(id => !wanted.Contains(seats[id]))
                 .Select(static id => new ConfigurationChange(ConfigurationChangeKind.Remove, id)),
         ];
         return new(changes, changes.Length == 0, "");
+
+        // A witness is among them if the order to remove it was taken back after this group had carried it out.
+        ConfigurationChange Promote(ReplicaId learner, ReplicaPlace seat) => new(
+            configuration.IsWitness(learner) ? ConfigurationChangeKind.AddWitness : ConfigurationChangeKind.AddVoter,
+            learner, GroupMembers.TagOf(seat.Datacenter));
     }
 
     /// <summary>
