@@ -42,8 +42,8 @@ internal sealed class SnapshotArrivals(ReplicaPumpSetup setup, RaftNode node, Re
 
     /// <summary>
     /// Only a witness gets a snapshot without a state. The configuration in the snapshot may lack a new witness, because the entry that
-    /// adds it may not be applied yet. Such a replica has no state to lose: either it holds nothing yet, or it was a witness before it was
-    /// removed.
+    /// adds it may not be applied yet. Such a replica has no state to lose: either it holds nothing yet, or it was a witness before it
+    /// was removed.
     /// </summary>
     public bool TakesWithoutState(SnapshotRequest request, GroupConfiguration configuration, LogIndex last)
     {
