@@ -10,7 +10,7 @@ public static class MultiDcBuilderExtensions
 {
     private const int PortsOfSilo = 3;
 
-    /// <summary>Runs MultiDc on the loopback address, with a health check and a link to its console. It is not published.</summary>
+    /// <summary>Runs MultiDc on the loopback address, with a health check and a link to its console.</summary>
     /// <remarks>
     /// <para>
     /// Prerequisites: the <c>multidc</c> tool must be on the PATH, or be named by <paramref name="command"/>. No container runtime is
@@ -20,6 +20,10 @@ public static class MultiDcBuilderExtensions
     /// Defaults: one datacenter, <c>dc1</c>, on free ports, with the keyspace <c>default</c>. Projects that reference the resource get the
     /// connection string <c>multidc</c>, and count as part of <c>dc1</c>. To run an Orleans cluster in each datacenter, use
     /// <see cref="WithMultiDcDatacenter"/>.
+    /// </para>
+    /// <para>
+    /// The silos are not published. The connection string then becomes a secret parameter that the deployment supplies, as with
+    /// <c>AddConnectionString</c>.
     /// </para>
     /// </remarks>
     /// <param name="builder">The app host.</param>
@@ -42,15 +46,21 @@ public static class MultiDcBuilderExtensions
             throw new ArgumentOutOfRangeException(nameof(datacenters), datacenters, "Use 1, or 3 to survive the loss of one.");
         }
 
-        var folder = Directory.CreateDirectory(Path.Combine(builder.AppHostDirectory, dataFolder ?? $"obj/{name}-{datacenters}")).FullName;
+        var folder = Path.GetFullPath(Path.Combine(builder.AppHostDirectory, dataFolder ?? $"obj/{name}-{datacenters}"));
+        string[] names = [.. Enumerable.Range(1, datacenters).Select(static number => $"dc{number}")];
+        if (!builder.ExecutionContext.IsRunMode)
+        {
+            return Deployment.Add(builder, name, names, command, folder);
+        }
+
+        Directory.CreateDirectory(folder);
         var ports = new Ports(folder);
         Silo[] silos =
-            [.. ports.Find(datacenters * PortsOfSilo).Chunk(PortsOfSilo)
-                .Select(static (at, i) => new Silo($"dc{i + 1}", at[0], at[1], at[2]))];
+            [.. ports.Find(datacenters * PortsOfSilo).Chunk(PortsOfSilo).Select((at, i) => new Silo(names[i], at[0], at[1], at[2]))];
         var gateways = string.Join(',', silos.Select(static silo => $"{silo.Datacenter}={silo.Gateway}"));
         var key = builder.CreateResourceBuilder(
             new ParameterResource($"{name}-key", Constant(RandomNumberGenerator.GetHexString(64)), true));
-        var first = Run(builder.AddResource(new MultiDcResource(name, command, folder, gateways, ports)), silos[0]);
+        var first = Run(builder.AddResource(new MultiDcResource(name, command, folder, ports, ConnectionStringIn)), silos[0]);
         first.Resource.Add(new Datacenter(silos[0].Datacenter, first));
         foreach (var silo in silos.Skip(1))
         {
@@ -62,6 +72,9 @@ public static class MultiDcBuilderExtensions
 
         static Func<ParameterDefault?, string> Constant(string value) => _ => value;
 
+        ReferenceExpression ConnectionStringIn(string datacenter) =>
+            ReferenceExpression.Create($"Gateways={gateways};Datacenter={datacenter}");
+
         IResourceBuilder<T> Run<T>(IResourceBuilder<T> resource, Silo silo)
             where T : ExecutableResource => resource
                 .WithArgs("run", "--web", $"127.0.0.1:{silo.WebPort}")
@@ -70,8 +83,7 @@ public static class MultiDcBuilderExtensions
                 .WithHttpEndpoint(silo.WebPort, silo.WebPort, isProxied: false)
                 .WithEndpoint("http", static endpoint => endpoint.TargetHost = "127.0.0.1")
                 .WithUrlForEndpoint("http", static url => url.DisplayText = "Console")
-                .WithHttpHealthCheck("/health/ready")
-                .ExcludeFromManifest();
+                .WithHttpHealthCheck("/health/ready");
     }
 
     /// <summary>
@@ -85,7 +97,11 @@ public static class MultiDcBuilderExtensions
     /// </para>
     /// <para>
     /// Defaults: the project waits for the datacenter's MultiDc silo, gets the connection string <c>multidc</c> and Orleans ports on the
-    /// loopback address, and creates its keyspaces. When you publish, this call has no effect.
+    /// loopback address, and creates its keyspaces.
+    /// </para>
+    /// <para>
+    /// These settings are not published, so the deployed project uses its own configuration. If it also references the resource, it gets
+    /// the connection string of its datacenter, as a parameter such as <c>multidc-dc2</c>.
     /// </para>
     /// </remarks>
     /// <param name="builder">The project.</param>
@@ -118,12 +134,12 @@ public static class MultiDcBuilderExtensions
                 $"'{builder.Resource.Name}' already runs in {earlier.Name}. Add the project once for each datacenter.", nameof(builder));
         }
 
+        place.Add(builder);
         if (!builder.ApplicationBuilder.ExecutionContext.IsRunMode)
         {
             return builder;
         }
 
-        place.Add(builder);
         var ports = system.Ports.Keep(builder.Resource.Name, 2);
 
         // The last value wins, and a later WithReference would move the project to dc1.

@@ -8,25 +8,27 @@ namespace Aspire.Hosting.ApplicationModel;
 /// </summary>
 public sealed class MultiDcResource : ExecutableResource, IResourceWithConnectionString
 {
-    private readonly string gateways;
+    private readonly Func<string, ReferenceExpression> connectionStringIn;
     private readonly List<Datacenter> datacenters = [];
 
-    internal MultiDcResource(string name, string command, string folder, string gateways, Ports ports)
+    internal MultiDcResource(string name, string command, string folder, Ports ports, Func<string, ReferenceExpression> connectionStringIn)
         : base(name, command, folder)
     {
-        this.gateways = gateways;
+        this.connectionStringIn = connectionStringIn;
         Ports = ports;
     }
 
-    /// <summary>Names the gateways of all datacenters, so applications go on when one is stopped.</summary>
-    public ReferenceExpression ConnectionStringExpression => ReferenceExpression.Create($"{ConnectionStringIn("dc1")}");
+    /// <summary>
+    /// Names the gateways of all datacenters, so applications go on when one is stopped. When you publish, it is a parameter instead.
+    /// </summary>
+    public ReferenceExpression ConnectionStringExpression => ConnectionStringIn("dc1");
 
     /// <summary>The names of the datacenters: <c>dc1</c>, or <c>dc1</c> to <c>dc3</c>.</summary>
     public IReadOnlyList<string> Datacenters => [.. datacenters.Select(static datacenter => datacenter.Name)];
 
     internal Ports Ports { get; }
 
-    internal string ConnectionStringIn(string datacenter) => $"Gateways={gateways};Datacenter={datacenter}";
+    internal ReferenceExpression ConnectionStringIn(string datacenter) => connectionStringIn(datacenter);
 
     internal void Add(Datacenter datacenter) => datacenters.Add(datacenter);
 
