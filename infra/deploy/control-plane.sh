@@ -43,7 +43,7 @@ until_true() {
     done
 }
 
-# start_kubernetes API_PORT ETCD_PORT PEER_PORT
+# start_kubernetes API_PORT ETCD_PORT PEER_PORT [OPTION OF THE API SERVER...]
 start_kubernetes() {
     local port=$1 etcd=http://127.0.0.1:$2 peer=http://127.0.0.1:$3 token
     token=$(openssl rand -hex 16)
@@ -60,7 +60,7 @@ current-context: check
 END
     launch etcd --data-dir "$run/etcd" --unsafe-no-fsync --listen-client-urls "$etcd" --advertise-client-urls "$etcd" \
         --listen-peer-urls "$peer" --initial-advertise-peer-urls "$peer" --initial-cluster "default=$peer"
-    launch kube-apiserver --etcd-servers "$etcd" --bind-address 127.0.0.1 --advertise-address 127.0.0.1 --secure-port "$port" \
+    launch kube-apiserver "${@:4}" --etcd-servers "$etcd" --bind-address 127.0.0.1 --advertise-address 127.0.0.1 --secure-port "$port" \
         --endpoint-reconciler-type none --cert-dir "$run/certs" --token-auth-file "$run/tokens" --authorization-mode RBAC \
         --service-cluster-ip-range 198.18.1.0/24 --disable-admission-plugins ServiceAccount,TaintNodesByCondition \
         --service-account-issuer check --service-account-key-file "$run/accounts.key" --service-account-signing-key-file "$run/accounts.key"

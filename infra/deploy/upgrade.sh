@@ -35,34 +35,29 @@ require_safe() {
         "it, run 'chart/files/replace-silos.sh $release --ignore-links' instead"
 }
 
-# A silo that cannot start would block the upgrade that fixes it. It is down already, so deleting it takes nothing away.
-replace_stuck_silos() {
-    local generation newest pods pod phase started
-    generation=$(kubectl "${kubectl_place[@]}" get statefulset "$1" --output 'jsonpath={.metadata.generation}')
-    kubectl "${kubectl_place[@]}" wait statefulset "$1" --for "jsonpath={.status.observedGeneration}=$generation" >/dev/null
-    newest=$(kubectl "${kubectl_place[@]}" get statefulset "$1" --output 'jsonpath={.status.updateRevision}')
-    pods=$(kubectl "${kubectl_place[@]}" get pods \
-        --selector "$selector,multidc/datacenter=${1#"$release-"},controller-revision-hash!=$newest" \
-        --output 'jsonpath={range .items[*]}{.metadata.name} {.status.phase} {..containerStatuses[?(@.name=="silo")].started}{"\n"}{end}')
-    while read -r pod phase started; do
-        if [ "$phase" = Pending ] || [ "$started" = false ]; then
-            kubectl "${kubectl_place[@]}" delete pod "$pod" --wait=false
-        fi
-    done <<<"$pods"
-}
-
 list_pods() { kubectl "${kubectl_place[@]}" get pods --selector "$selector" --output 'jsonpath={.items[*].metadata.uid}'; }
 
 list_sets() { kubectl "${kubectl_place[@]}" get statefulsets --selector "$selector" --output 'jsonpath={.items[*].metadata.name}'; }
 
 # Permission to remove silos is not kept for later upgrades. This script does the work of the chart's rollout hook, across all clusters.
 apply_values() {
-    local sets set
     helm upgrade "$release" "$here/chart" "${helm_place[@]}" --reset-then-reuse-values --hide-notes --no-hooks --set allowScaleDown= \
         ${options[@]+"${options[@]}"}
     helm get notes "$release" "${helm_place[@]}" | sed -n '/^WARNING/p' >&2
-    sets=$(list_sets)
-    for set in $sets; do replace_stuck_silos "$set"; done
+}
+
+# The timeout covers the ten minutes after which a pending pod counts as stuck.
+replace_stuck_silos() {
+    "$here/chart/files/replace-silos.sh" "$release" --only-stuck --timeout 900 --namespace "$namespace" "${contexts[@]/#/--context=}"
+}
+
+in_each_cluster() {
+    local context
+    for context in "${contexts[@]}"; do
+        helm_place=(--kube-context "$context" --namespace "$namespace")
+        kubectl_place=(--context "$context" --namespace "$namespace")
+        "$1"
+    done
 }
 
 replace_silos() {
@@ -107,11 +102,7 @@ selector=app.kubernetes.io/name=multidc,app.kubernetes.io/instance=$release,app.
 # The current context is read once, because it could be switched during the upgrade. Inside a pod, it is empty.
 [ ${#contexts[@]} -gt 0 ] || contexts=("${HELM_KUBECONTEXT:-$(kubectl config view --output 'jsonpath={.current-context}')}")
 # All clusters get the values first, because the silo that they fix may be in the last one.
-for step in apply_values replace_silos; do
-    for context in "${contexts[@]}"; do
-        helm_place=(--kube-context "$context" --namespace "$namespace")
-        kubectl_place=(--context "$context" --namespace "$namespace")
-        $step
-    done
-done
+in_each_cluster apply_values
+replace_stuck_silos
+in_each_cluster replace_silos
 echo "all silos are upgraded, and the system is safe"

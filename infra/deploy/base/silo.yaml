@@ -5,6 +5,7 @@ metadata:
   name: multidc
 spec:
   serviceName: multidc
+  # For more, use ../several-silos.
   replicas: 1
   # All pods start at once, because a silo may need the others to become ready.
   podManagementPolicy: Parallel
@@ -18,6 +19,8 @@ spec:
     metadata:
       labels:
         app: multidc
+        # With ../several-silos, this changes to "absent" while the silo is down.
+        multidc/clustering: redis
     spec:
       automountServiceAccountToken: false
       # So the silo is not the first process, which a crash in native code may fail to end.

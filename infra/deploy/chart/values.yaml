@@ -29,22 +29,25 @@ datacenters: []
 only: ""
 zoneLabel: topology.kubernetes.io/zone
 
-# The one datacenter from which an upgrade may remove silos. Drain them first.
+# The one datacenter from which an upgrade may remove silos, and how many it keeps, such as "east:1". Drain the others first.
 allowScaleDown: ""
 
 # Whether a ValidatingAdmissionPolicy refuses changes that remove silos or do not fit their volumes. It needs Kubernetes 1.30 and
 # cluster-wide permissions. "auto" includes it only in the output of "helm template", because nothing else can guard "kubectl apply".
-admissionPolicy: false
+admissionPolicy: auto
+
+# Whether several silos of a datacenter keep its Services away from those that are down. This needs permission to create a Role.
+routeToRunningSilos: true
 
 # A Job that replaces the outdated silos one at a time after each upgrade, rollback or sync.
 rollout:
-  # An image with bash and kubectl. Default: no Job, so only upgrade.sh replaces silos.
+  # An image with bash, timeout and kubectl. Default: no Job, so only upgrade.sh replaces silos.
   image: ""
   # How long all silos must be ready before the next one is evicted.
   pauseSeconds: 30
   # Helm's own --timeout must also be long enough for the whole rollout.
   timeoutSeconds: 3600
-  # Replace silos although they might not reconnect. Set this only for the upgrade that fixes their links.
+  # Replace silos although they might not reconnect, in the one change that fixes their links. With true, the chart prints the name to use.
   ignoreLinks: false
 
 # A ConfigMap or Secret with the CAs that the silos trust, such as the target of a trust-manager Bundle. It can hold several CAs, and is
@@ -141,6 +144,7 @@ tolerations: []
 podAnnotations: {}
 podLabels: {}
 priorityClassName: ""
+# Default: the namespace's default account, or an account of their own for the silos of a datacenter that has several.
 serviceAccountName: ""
 
 test:

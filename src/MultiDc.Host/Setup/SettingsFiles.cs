@@ -102,7 +102,6 @@ internal static class SettingsFiles
         {
             ["image"] = new JsonObject { ["repository"] = image, ["tag"] = tag },
             ["clusterId"] = plan.Name,
-            ["admissionPolicy"] = "auto",
             ["datacenters"] = new JsonArray([.. plan.Datacenters.Select((one, index) => zones.Count > 0
                 ? new JsonObject { ["name"] = one.Name, ["zone"] = zones[index] }
                 : new JsonObject { ["name"] = one.Name, ["gateway"] = one.Gateway })]),

@@ -9,6 +9,7 @@ using MultiDc.Backup;
 using MultiDc.Host.Backups;
 using MultiDc.Host.Consul;
 using MultiDc.Host.Playground;
+using MultiDc.Host.Pods;
 using MultiDc.Host.Running;
 using MultiDc.Server.Access.Gateway;
 using MultiDc.Server.Hosting;
@@ -92,6 +93,7 @@ internal static class SiloHost
         });
 
         builder.Services.AddMultiDcBackups(BucketOptions.Providers);
+        ServiceRouting.AddIfRequested(builder.Services);
 
         // Open the store only after the options were checked, so that a wrong configuration does not create a folder.
         var postgresLogger = new LateLogger<PostgresReplicaStore>();

@@ -30,7 +30,7 @@ public sealed partial class ChartTests
 
         // The manual's remedy for the pending rollback. The permission to remove silos then works, but a rollback does not reuse it.
         (await RollBackAsync(Space)).EnsureSuccess();
-        await HelmAsync(Space, "upgrade", $"{FiveSilos},allowScaleDown=east");
+        await HelmAsync(Space, "upgrade", $"{FiveSilos},allowScaleDown=east:1");
         Assert.Equal("1 2 2", await ReplicasAsync(Space));
         await HelmAsync(Space, "upgrade", SixSilos);
         AssertRefused("multidc-east-1-drain-before-removing", await RollBackAsync(Space));
@@ -53,15 +53,52 @@ public sealed partial class ChartTests
             () => ApplyAsync(Space, SixSilos, "--dry-run=server"), static result => result.Error.Contains("several silos need Redis"));
         (await ApplyAsync(Space, Redis)).EnsureSuccess();
         (await ApplyAsync(Space, SixSilos)).EnsureSuccess();
-        AssertRefused("set allowScaleDown=west", await ApplyAsync(Space, Redis));
+        AssertRefused("set allowScaleDown=west:1", await ApplyAsync(Space, Redis));
         Assert.Equal("2 2 2", await ReplicasAsync(Space));
         foreach (var (values, refusal) in ChangesThatDoNotFitTheVolumes)
         {
             AssertRefused(refusal, await ApplyAsync(Space, $"{SixSilos},{values}", "--dry-run=server"));
         }
 
-        (await ApplyAsync(Space, $"{FiveSilos},allowScaleDown=east")).EnsureSuccess();
+        (await ApplyAsync(Space, $"{FiveSilos},allowScaleDown=east:1")).EnsureSuccess();
         Assert.Equal("1 2 2", await ReplicasAsync(Space));
+    }
+
+    [Fact]
+    public async Task A_forced_apply_deletes_nothing_that_the_policy_guards()
+    {
+        const string Space = "forced";
+        await plane.CreateNamespaceAsync(Space);
+        (await ApplyAsync(Space, SixSilos)).EnsureSuccess();
+        await Until.SeenAsync(() => ApplyAsync(Space, Redis, "--dry-run=server"), static result => result.Error.Contains("allowScaleDown"));
+        var before = await GuardedAsync();
+        (string Values, string Refusal)[] changes =
+        [
+            (Redis, "set allowScaleDown=east:1"),
+            ($"{SixSilos},clusterId=other", "records the values"),
+            ($"{SixSilos},storage.size=30Gi", "would stop all its silos"),
+        ];
+        foreach (var (values, refusal) in changes)
+        {
+            var result = await ApplyAsync(Space, values, "--force");
+            Assert.Equal(before, await GuardedAsync());
+            AssertRefused(refusal, result);
+        }
+
+        // The manual's ways to delete them on purpose.
+        (await DeleteAsync("statefulset/multidc-east", "configmap/multidc-east-volumes", "--cascade=orphan")).EnsureSuccess();
+        await plane.RunAsync("kubectl", "scale", "statefulset/multidc-west", "--replicas=0", "--namespace", Space);
+        (await DeleteAsync("statefulset/multidc-west")).EnsureSuccess();
+        AssertRefused("Forbidden", await DeleteAsync("statefulset/multidc-north"));
+        await plane.Api.CoreV1.DeleteNamespaceAsync(Space);
+        await Until.SeenAsync(
+            () => DeleteAsync("statefulset/multidc-north", "configmap/multidc-north-volumes", "--ignore-not-found"),
+            static result => result.ExitCode == 0);
+
+        Task<ProcessResult> DeleteAsync(params string[] what) => plane.Tool("kubectl", ["delete", "-n", Space, .. what]).RunAsync();
+
+        Task<string> GuardedAsync() => plane.RunAsync(
+            "kubectl", "get", "statefulsets,configmaps", "-n", Space, "--output", "jsonpath={..metadata.uid} {..spec.replicas}");
     }
 
     [Fact]
@@ -76,12 +113,12 @@ public sealed partial class ChartTests
         Assert.Equal("2 2 2", await ReplicasAsync(Space));
         Assert.DoesNotContain("elsewhere", await plane.RunAsync("kubectl", "get", "statefulsets", "-n", Space, "--output", "yaml"));
 
-        (await SyncAsync(Space, $"{FiveSilos},allowScaleDown=east")).EnsureSuccess();
+        (await SyncAsync(Space, $"{FiveSilos},allowScaleDown=east:1")).EnsureSuccess();
         Assert.Equal("1 2 2", await ReplicasAsync(Space));
 
         // Argo CD prunes the marker only if nothing else has its name.
         const string Marker = "multidc-east-1-drain-before-removing";
-        Assert.DoesNotContain(Marker, await HelmAsync(Space, "template", $"{FiveSilos},allowScaleDown=east"));
+        Assert.DoesNotContain(Marker, await HelmAsync(Space, "template", $"{FiveSilos},allowScaleDown=east:1"));
         await plane.RunAsync("kubectl", "delete", "configmap", Marker, "--namespace", Space);
         (await SyncAsync(Space, FiveSilos)).EnsureSuccess();
     }
@@ -139,10 +176,15 @@ public sealed partial class ChartTests
         await ScheduledAsync(Space, 6);
         var before = await TemplatesAsync();
 
+        // Routing needs a Role, which an editor may not create. The refusal changes nothing.
+        string[] upgrade = ["upgrade", "multidc", ControlPlane.ChartFolder, "--namespace", Space, AsEditor];
+        AssertRefused("multidc-east-routing", await plane.Tool("helm", [.. upgrade, "--reuse-values"]).RunAsync());
+        Assert.Equal(before, await TemplatesAsync());
+
         // With --reuse-values, Helm does not even add the defaults of the new values.
         foreach (var reuse in new[] { "--reuse-values", "--reset-then-reuse-values" })
         {
-            await plane.RunAsync("helm", "upgrade", "multidc", ControlPlane.ChartFolder, "--namespace", Space, reuse, AsEditor);
+            await plane.RunAsync("helm", [.. upgrade, reuse, "--set", "routeToRunningSilos=false"]);
             Assert.Equal(before, await TemplatesAsync());
         }
 
@@ -158,13 +200,13 @@ public sealed partial class ChartTests
     {
         const string Space = "previous-rendered";
 
-        // The manual's values ask for the policy, which needs cluster-wide permissions.
+        // The policy needs cluster-wide permissions, and routing needs a Role.
         const string Values = $"{SixSilos},admissionPolicy=false";
         await CreateNamespaceOfEditorAsync(Space);
-        foreach (var chart in new[] { await PreviousChartAsync(), ControlPlane.ChartFolder })
+        foreach (var (chart, more) in new[] { (await PreviousChartAsync(), ""), (ControlPlane.ChartFolder, "routeToRunningSilos=false") })
         {
             var rendered = await plane.RunAsync(
-                "helm", "template", "multidc", chart, "-n", Space, "-f", plane.ZoneValues, "--set", Values, "--skip-tests");
+                "helm", "template", "multidc", chart, "-n", Space, "-f", plane.ZoneValues, "--set", Values, "--set", more, "--skip-tests");
             (await KubectlAsync("apply", Space, [rendered], "--as=editor")).EnsureSuccess();
         }
 
@@ -177,12 +219,16 @@ public sealed partial class ChartTests
         const string Space = "permit-once";
         await plane.InstallAsync(Space, plane.ZoneValues, "--set", $"{SixSilos},admissionPolicy=true");
         await Until.SeenAsync(() => ApplyAsync(Space, Redis, "--dry-run=server"), static result => result.Error.Contains("allowScaleDown"));
-        await HelmAsync(Space, "upgrade", $"{SixSilos},admissionPolicy=true,datacenters[0].silos=1,allowScaleDown=east");
+        await HelmAsync(Space, "upgrade", $"{SixSilos},admissionPolicy=true,datacenters[0].silos=1,allowScaleDown=east:1");
         Assert.Equal("1 2 2", await ReplicasAsync(Space));
         await HelmAsync(Space, "upgrade", $"{SixSilos},admissionPolicy=true");
 
-        AssertRefused("set allowScaleDown=east", await plane.Tool("helm", "rollback", "multidc", "--no-hooks", "-n", Space).RunAsync());
+        AssertRefused("set allowScaleDown=east:1", await plane.Tool("helm", "rollback", "multidc", "--no-hooks", "-n", Space).RunAsync());
         Assert.Equal("2 2 2", await ReplicasAsync(Space));
+
+        // Under Helm, the policy does not restrict deletions.
+        await plane.RunAsync("helm", "uninstall", "multidc", "--namespace", Space);
+        Assert.Empty(await ReplicasAsync(Space));
     }
 
     private static void AssertRefused(string reason, ProcessResult result)
@@ -208,7 +254,8 @@ public sealed partial class ChartTests
     /// <summary>Follows the order of Argo CD: PreSync hooks, then each sync wave, and no further step after a failure.</summary>
     private async Task<ProcessResult> SyncAsync(string space, string values)
     {
-        var objects = (await HelmAsync(space, "template", values, "--skip-tests", "--api-versions", "apps/v1/StatefulSet")).Split("---\n");
+        string[] options = ["--skip-tests", "--api-versions", "apps/v1/StatefulSet", "--set", "routeToRunningSilos=false"];
+        var objects = (await HelmAsync(space, "template", values, options)).Split("---\n");
         string[] hooks = [.. objects.Where(static one => one.Contains("argocd.argoproj.io/hook: PreSync"))];
         var waves = objects.Where(static one => !one.Contains("helm.sh/hook")).ToLookup(static one => one.Contains("sync-wave: \"-1\""));
         (string Command, string[] Objects)[] steps =

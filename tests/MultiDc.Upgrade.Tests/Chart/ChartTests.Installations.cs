@@ -162,14 +162,12 @@ public sealed partial class ChartTests
             features[feature]!.AsArray().Select(static port => $"{port!["Host"]}")));
     }
 
-    [Theory]
-    [InlineData("1.29.0", "auto", false)]
-    [InlineData("1.30.0", "auto", true)]
-    [InlineData("1.30.0", "false", false)]
-    public async Task The_admission_policy_is_rendered_only_where_it_can_be_applied(string version, string mode, bool isRendered)
+    [Fact]
+    public async Task Rendered_manifests_have_the_admission_policy_unless_the_values_refuse_it()
     {
-        var rendered = await HelmAsync("any", "template", $"admissionPolicy={mode}", "--kube-version", version);
-        Assert.Equal(isRendered, rendered.Contains("kind: ValidatingAdmissionPolicy"));
+        Assert.Contains("kind: ValidatingAdmissionPolicy", await HelmAsync("any", "template", "", "--kube-version", "1.30.0"));
+        AssertRefused("set admissionPolicy=false", await Helm("any", "template", "", "--kube-version", "1.29.0").RunAsync());
+        Assert.DoesNotContain("AdmissionPolicy", await HelmAsync("any", "template", "admissionPolicy=false", "--kube-version", "1.29.0"));
     }
 
     private async Task<T[]> RenderAsync<T>(string template, string values, params string[] options)

@@ -1,9 +1,11 @@
+using System.Net;
+using System.Text.RegularExpressions;
 using k8s;
 using k8s.Models;
 
 namespace MultiDc.Upgrade.Tests.Chart;
 
-// The rollout Job. Its script runs as a local process, with the permissions of the Job's service account.
+// The rollout Job. Its script runs as a local process, with the token of the Job's service account and no kubeconfig.
 public sealed partial class ChartTests
 {
     private const string WithJob = "rollout.image=kubectl,rollout.pauseSeconds=1";
@@ -39,6 +41,48 @@ public sealed partial class ChartTests
     }
 
     [Fact]
+    public async Task A_silo_that_has_not_started_is_deleted_only_with_evidence_and_after_the_last_one_has_started()
+    {
+        const string Space = "restarts";
+        await plane.CreateNamespaceAsync(Space);
+        (await ApplyAsync(Space, "image.tag=old")).EnsureSuccess();
+        var silos = await ScheduledAsync(Space, 3);
+        await plane.ReportAsync(silos[0], "Running", isReady: true);
+        var job = await StartJobAsync(Space, "image.tag=new,rollout.timeoutSeconds=2", null);
+        await plane.RunAsync("kubectl", "wait", "sts", "--all", "--for", "jsonpath={.status.observedGeneration}=2", "--namespace", Space);
+
+        // One has just restarted, and one is pulling its image.
+        await plane.ReportAsync(silos[1], "Running", isReady: false, hasStarted: false);
+        await ReportWaitingAsync(silos[2], "ContainerCreating", "Pending");
+        Assert.Empty(await DeletedByJobAsync("to start"));
+
+        await ReportWaitingAsync(silos[1], "CrashLoopBackOff");
+        await ReportWaitingAsync(silos[2], "ImagePullBackOff", "Pending");
+        var first = Assert.Single(await DeletedByJobAsync("cannot start"));
+        Assert.Single(await DeletedByJobAsync($"left alone until {first}"));
+
+        // Its successor has the new image, which may be bad too.
+        await plane.Api.CoreV1.DeleteNamespacedPodAsync(first, Space, gracePeriodSeconds: 0);
+        var successor = (await ScheduledAsync(Space, 3)).Single(pod => pod.Name() == first);
+        Assert.Empty(await DeletedByJobAsync($"left alone until {first}"));
+
+        // A pod whose secret is missing shows no failure, but stays pending.
+        await plane.ReportAsync(successor, "Running", isReady: false);
+        var other = silos.Skip(1).Single(pod => pod.Name() != first);
+        await ReportWaitingAsync(other, "ContainerCreating", "Pending");
+        var later = DateTimeOffset.UtcNow.AddMinutes(11).ToUnixTimeSeconds();
+        Assert.Equal([other.Name()], await DeletedByJobAsync("pending for more than", $"BASH_FUNC_date%%=() {{ echo {later}; }}"));
+
+        async Task<string[]> DeletedByJobAsync(string expected, params string[] variables)
+        {
+            var result = await (await ScriptOfAsync(job, variables)).RunAsync();
+            var deleted = (await plane.SilosAsync(Space)).Where(static pod => pod.DeletionTimestamp() is not null);
+            Assert.True(result.ExitCode == 75 && result.Output.Contains(expected), $"{result}");
+            return [.. deleted.Select(static pod => pod.Name())];
+        }
+    }
+
+    [Fact]
     public async Task Rendered_manifests_get_a_rolling_upgrade()
     {
         const string Space = "rolling";
@@ -47,11 +91,8 @@ public sealed partial class ChartTests
         await using var pods = new SimulatedPods(plane, Space);
         await pods.UntilImagesAsync("old", "old", "old");
 
-        var rendered = await HelmAsync(Space, "template", $"{WithJob},image.tag=new", "--skip-tests", Unchecked);
-        (await KubectlAsync("apply", Space, [rendered])).EnsureSuccess();
-        var log = (await (await ScriptOfAsync(await JobPodAsync(Space, null))).RunAsync()).EnsureSuccess().Output;
-        Assert.Contains("the links of multidc-east-0 cannot be checked", log);
-        Assert.DoesNotContain("Forbidden", log);
+        var log = (await (await ScriptOfAsync(await StartJobAsync(Space, "image.tag=new", null))).RunAsync()).EnsureSuccess().Output;
+        Assert.DoesNotContain("links", log);
         await pods.UntilImagesAsync("new", "new", "new");
         Assert.Equal((3, 1), (pods.Deleted.Count, pods.MostDown));
     }
@@ -88,26 +129,62 @@ public sealed partial class ChartTests
         await using var pods = new SimulatedPods(plane, Space);
         await pods.UntilImagesAsync("old", "old", "old");
 
-        // Simulated pods have no web port. PodTests checks this answer with real silos.
-        const string AtRisk = "BASH_FUNC_kubectl%%=() { if [[ $* == */proxy/health/safe?links* ]]; then "
-            + $"echo '{PodTests.RefusalThroughProxy}' >&2; return 1; fi; command kubectl \"$@\"; }}";
-        var first = await StartJobAsync("image.tag=new", null);
-        await using (var job = (await ScriptOfAsync(first, AtRisk)).Start())
+        // PodTests checks that real silos give this answer.
+        cluster.Answer = (HttpStatusCode.ServiceUnavailable, "not safe\n");
+        var first = await StartJobAsync(Space, "image.tag=new", null);
+        await AssertWaitsAsync(first, "a link is at risk");
+
+        // Nor does the check pass on an answer that it does not know.
+        foreach (var answer in new[] { (HttpStatusCode.InternalServerError, ""), (HttpStatusCode.OK, "Please sign in") })
         {
-            await job.WaitForLineAsync("a link is at risk");
+            cluster.Answer = answer;
+            await AssertWaitsAsync(first, "the links of multidc-east-0 cannot be checked");
         }
 
-        Assert.Empty(pods.Deleted);
-        var second = await StartJobAsync("image.tag=new,rollout.ignoreLinks=true", first);
-        (await (await ScriptOfAsync(second, AtRisk)).RunAsync()).EnsureSuccess();
+        var refusal = await Helm(Space, "template", $"{WithJob},image.tag=new,rollout.ignoreLinks=true", Unchecked).RunAsync();
+        var permission = LinkPermission().Match(refusal.Error).Value;
+        var second = await StartJobAsync(Space, $"image.tag=new,{permission}", first);
+        (await (await ScriptOfAsync(second)).RunAsync()).EnsureSuccess();
         await pods.UntilImagesAsync("new", "new", "new");
 
-        async Task<V1Pod> StartJobAsync(string values, V1Pod? former)
+        // The permission does not cover the next change.
+        var next = await HelmAsync(Space, "template", $"{WithJob},image.tag=next,{permission}", Unchecked);
+        Assert.DoesNotContain("- --ignore-links", next);
+
+        async Task AssertWaitsAsync(V1Pod pod, string reason)
         {
-            var rendered = await HelmAsync(Space, "template", $"{WithJob},{values}", "--skip-tests", Unchecked);
-            (await KubectlAsync("apply", Space, [rendered])).EnsureSuccess();
-            return await JobPodAsync(Space, former);
+            await using var job = (await ScriptOfAsync(pod)).Start();
+            Assert.Contains(reason, await job.WaitForLineAsync("links"));
+            Assert.All(await plane.SilosAsync(Space), static silo => Assert.Null(silo.DeletionTimestamp()));
+            Assert.Empty(pods.Deleted);
         }
+    }
+
+    [Fact]
+    public async Task Behind_a_firewall_the_Job_relies_on_readiness()
+    {
+        const string Space = "firewall";
+        await plane.CreateNamespaceAsync(Space);
+        (await ApplyAsync(Space, "image.tag=old")).EnsureSuccess();
+        await using var pods = new SimulatedPods(plane, Space);
+        await pods.UntilImagesAsync("old", "old", "old");
+        cluster.Answer = null;
+        await using var job = (await ScriptOfAsync(await StartJobAsync(Space, "image.tag=new", null))).Start();
+        await job.WaitForLineAsync("evicted multidc-east-0");
+        Assert.Contains("the API server cannot reach multidc-east-0", job.All);
+    }
+
+    [GeneratedRegex(@"rollout\.ignoreLinks=change-\w+")]
+    private static partial Regex LinkPermission();
+
+    private Task ReportWaitingAsync(V1Pod pod, string reason, string phase = "Running") =>
+        plane.ReportAsync(pod, phase, isReady: false, hasStarted: false, waiting: reason);
+
+    private async Task<V1Pod> StartJobAsync(string space, string values, V1Pod? former)
+    {
+        var rendered = await HelmAsync(space, "template", $"{WithJob},{values}", "--skip-tests", Unchecked);
+        (await KubectlAsync("apply", space, [rendered])).EnsureSuccess();
+        return await JobPodAsync(space, former);
     }
 
     private async Task<V1Pod> JobPodAsync(string space, V1Pod? former)
@@ -126,7 +203,6 @@ public sealed partial class ChartTests
         var files = await plane.Api.CoreV1.ReadNamespacedConfigMapAsync(source, pod.Namespace());
         var script = plane.PathOf($"{pod.Uid()}.sh");
         await File.WriteAllTextAsync(script, files.Data[Path.GetFileName(container.Command[1])]);
-        var account = $"--as=system:serviceaccount:{pod.Namespace()}:{pod.Spec.ServiceAccountName}";
-        return plane.Tool("env", [.. variables, container.Command[0], script, .. container.Args, account]);
+        return await plane.InPodAsync(pod, [.. variables, container.Command[0], script, .. container.Args]);
     }
 }

@@ -1,13 +1,24 @@
+using System.Net;
 using System.Text.Json.Nodes;
 using k8s;
 using k8s.Models;
 
 namespace MultiDc.Upgrade.Tests.Chart;
 
-/// <summary>What Helm and the control plane make of the chart. No silo runs here.</summary>
+/// <summary>What Helm and the control plane make of the chart.</summary>
 [Trait("Group", "operations")]
-public sealed partial class ChartTests(ControlPlane plane) : IClassFixture<ControlPlane>
+public sealed partial class ChartTests : IClassFixture<SimulatedCluster>
 {
+    private readonly SimulatedCluster cluster;
+    private readonly ControlPlane plane;
+
+    public ChartTests(SimulatedCluster cluster)
+    {
+        this.cluster = cluster;
+        plane = cluster.Plane;
+        cluster.Answer = (HttpStatusCode.OK, "safe\n");
+    }
+
     [Fact]
     public async Task In_three_zones_each_silo_is_scheduled_into_its_own_and_only_one_can_be_evicted()
     {
@@ -22,7 +33,7 @@ public sealed partial class ChartTests(ControlPlane plane) : IClassFixture<Contr
         }
 
         Assert.Contains("datacenters[0].redisSecret", await RefusalOfAsync("datacenters[0].silos=2,datacenters[0].redisSecret=r"));
-        Assert.Contains("set allowScaleDown=west", await RefusalOfAsync("datacenters[1].name=south"));
+        Assert.Contains("set allowScaleDown=west:0", await RefusalOfAsync("datacenters[1].name=south"));
         Assert.Contains("clusterId cannot change", await RefusalOfAsync("clusterId=other"));
 
         await Until.SeenAsync(() => plane.TryEvictAsync("zones", "multidc-east-0"), static isEvicted => isEvicted);
@@ -62,17 +73,20 @@ public sealed partial class ChartTests(ControlPlane plane) : IClassFixture<Contr
     public async Task An_upgrade_replaces_a_silo_that_cannot_start_and_stops_when_the_system_is_not_safe()
     {
         string[] clusters = ["first", "second"];
-        foreach (var (cluster, datacenter) in clusters.Zip(ControlPlane.Datacenters))
+        foreach (var (name, datacenter) in clusters.Zip(ControlPlane.Datacenters))
         {
-            await plane.InstallAsync(cluster, plane.ClusterValues, "--set", $"only={datacenter},allowScaleDown={datacenter}");
-            await plane.RunAsync("kubectl", "config", "set-context", cluster, "--cluster=check", "--user=admin", $"--namespace={cluster}");
-            await plane.ReportAsync((await ScheduledAsync(cluster, 1))[0], "Running", isReady: true, hasStarted: cluster == "first");
+            await plane.InstallAsync(name, plane.ClusterValues, "--set", $"only={datacenter},allowScaleDown={datacenter}:1");
+            await plane.RunAsync("kubectl", "config", "set-context", name, "--cluster=check", "--user=admin", $"--namespace={name}");
         }
 
-        await using var upgrade = plane.Tool(
+        var east = (await ScheduledAsync("first", 1))[0];
+        await plane.ReportAsync(east, "Running", isReady: true);
+        await ReportWaitingAsync((await ScheduledAsync("second", 1))[0], "CrashLoopBackOff");
+        var script = plane.Tool(
             Repository.PathOf("infra", "deploy", "upgrade.sh"), "multidc", "--context=first", "--context", "second",
-            "--set", "image.tag=new").Start();
-        await upgrade.WaitForLineAsync("pod \"multidc-west-0\" deleted");
+            "--set", "image.tag=new");
+        await using var upgrade = script.Start();
+        await upgrade.WaitForLineAsync("deleted multidc-west-0");
         var test = await Until.SeenAsync(
             () => plane.Api.CoreV1.ListNamespacedPodAsync("first", fieldSelector: "metadata.name=multidc-test"),
             static pods => pods.Items.Count > 0);
@@ -83,6 +97,14 @@ public sealed partial class ChartTests(ControlPlane plane) : IClassFixture<Contr
         // The earlier values are kept, except for the permission to remove silos.
         var values = JsonNode.Parse(await plane.RunAsync("helm", "get", "values", "multidc", "--namespace", "first", "--output", "json"))!;
         Assert.Equal(("east", ""), ($"{values["only"]}", $"{values["allowScaleDown"]}"));
+
+        // While the new values have not worked in one cluster, no silo of another gets them.
+        await plane.Api.CoreV1.DeleteNamespacedPodAsync("multidc-west-0", "second", gracePeriodSeconds: 0);
+        await ScheduledAsync("second", 1);
+        await ReportWaitingAsync(east, "CrashLoopBackOff");
+        await using var again = script.Start();
+        Assert.Contains("left alone until multidc-west-0", await again.WaitForLineAsync("multidc-east-0"));
+        Assert.Null(Assert.Single(await plane.SilosAsync("first")).DeletionTimestamp());
     }
 
     [Fact]
@@ -138,6 +160,10 @@ public sealed partial class ChartTests(ControlPlane plane) : IClassFixture<Contr
     [InlineData("settings.Silo.Postgres=Host=db;Password=hush", "settings.Silo.Postgres contains a password")]
     [InlineData("settings.MultiDc.Backup.To=s3://user:hush@backups/shop", "settings.MultiDc.Backup contains a password")]
     [InlineData("backup.to=azure://backups/shop?sv=1&sig=hush", "backup.to contains credentials")]
+    [InlineData("allowScaleDown=east", "such as east:1")]
+    [InlineData("allowScaleDown=east:1,datacenters[0].redisSecret=r,datacenters[0].silos=3", "these values keep 3 silos of east")]
+    [InlineData("allowScaleDown=east:0", "these values keep 1 silos of east")]
+    [InlineData("rollout.image=kubectl,rollout.ignoreLinks=true", "set rollout.ignoreLinks=change-")]
     [InlineData("trustBundle.configMap=a,trustBundle.secret=b", "trustBundle.configMap and trustBundle.secret")]
     public async Task A_wrong_value_is_refused_by_name(string values, string name)
     {

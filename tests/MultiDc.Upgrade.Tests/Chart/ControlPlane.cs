@@ -13,13 +13,15 @@ public sealed class ControlPlane : IAsyncLifetime, IDisposable
     internal static readonly string ChartFolder = Repository.PathOf("infra", "deploy", "chart");
 
     private const string Ready = "the tools are in ";
-    private const int VolumesPerZone = 30;
+    private const int VolumesPerZone = 60;
 
     private readonly TemporaryFolder folder = new();
     private RunningProcess process = null!;
     private string tools = "";
 
     internal Kubernetes Api { get; private set; } = null!;
+
+    internal string[] ServerOptions { get; init; } = [];
 
     /// <summary>The values file of the manual's example for three zones.</summary>
     internal string ZoneValues => ValuesWith("zone: ");
@@ -30,8 +32,8 @@ public sealed class ControlPlane : IAsyncLifetime, IDisposable
 
     public async Task InitializeAsync()
     {
-        process = new TestProcess(
-            Script("control-plane.sh"), folder.File("run"), $"{TestPorts.Next()}", $"{TestPorts.Next()}", $"{TestPorts.Next()}").Start();
+        string[] ports = [$"{TestPorts.Next()}", $"{TestPorts.Next()}", $"{TestPorts.Next()}"];
+        process = new TestProcess(Script("control-plane.sh"), [folder.File("run"), .. ports, .. ServerOptions]).Start();
         tools = (await process.WaitForLineAsync(Ready))[Ready.Length..];
         Api = new(await KubernetesClientConfiguration.BuildConfigFromConfigFileAsync(new FileInfo(KubeConfig)));
         string[] objects =
@@ -64,6 +66,31 @@ public sealed class ControlPlane : IAsyncLifetime, IDisposable
     internal TestProcess Tool(string program, params string[] arguments) => new(
         "env", ["-i", $"PATH={tools}:/usr/bin:/bin", $"HOME={folder.Path}", $"KUBECONFIG={KubeConfig}", program, .. arguments]);
 
+    /// <summary>A command as it runs in a pod: with the token of the pod's service account, and without a kubeconfig.</summary>
+    internal async Task<TestProcess> InPodAsync(V1Pod pod, params string[] command)
+    {
+        Assert.NotEqual(false, pod.Spec.AutomountServiceAccountToken);
+        var home = $"pod-{Guid.NewGuid():N}";
+        Directory.CreateDirectory(folder.File(home));
+        var token = await Api.CoreV1.CreateNamespacedServiceAccountTokenAsync(
+            new() { Spec = new() { Audiences = [] } }, pod.Spec.ServiceAccountName, pod.Namespace());
+        folder.File($"{home}/token", token.Status.Token);
+        folder.File($"{home}/namespace", pod.Namespace());
+        File.Copy(folder.File("run/certs/apiserver.crt"), folder.File($"{home}/ca.crt"));
+        string[] variables =
+        [
+            $"PATH={tools}:/usr/bin:/bin:{Environment.GetEnvironmentVariable("PATH")}", $"HOME={folder.File(home)}",
+            $"KUBERNETES_SERVICE_HOST={Api.BaseUri.Host}", $"KUBERNETES_SERVICE_PORT={Api.BaseUri.Port}",
+
+            // A kubectl that ignores the account would dial localhost:8080. This sends it to our own server, which refuses plain HTTP.
+            $"KUBERNETES_MASTER=http://{Api.BaseUri.Authority}",
+        ];
+        return new("unshare", ["--map-root-user", "--mount", Script("in-pod.sh"), folder.File(home), "env", "-i", .. variables, .. command])
+        {
+            Folder = folder.File(home),
+        };
+    }
+
     internal async Task<string> RunAsync(string program, params string[] arguments) =>
         (await Tool(program, arguments).RunAsync()).EnsureSuccess().Output;
 
@@ -86,14 +113,15 @@ public sealed class ControlPlane : IAsyncLifetime, IDisposable
         (await Api.CoreV1.ListNamespacedPodAsync(space, labelSelector: "app.kubernetes.io/component=silo")).Items;
 
     /// <summary>Reports a pod's state, as a kubelet does.</summary>
-    internal Task ReportAsync(V1Pod pod, string phase, bool isReady, bool hasStarted = true, string? address = null)
+    internal Task ReportAsync(V1Pod pod, string phase, bool isReady, bool hasStarted = true, string? address = null, string? waiting = null)
     {
+        var state = new { waiting = waiting is null ? null : new { reason = waiting } };
         var status = new
         {
             phase,
             podIP = address,
             conditions = new[] { new { type = "Ready", status = $"{isReady}" } },
-            containerStatuses = new[] { new { name = pod.Spec.Containers[0].Name, started = hasStarted } },
+            containerStatuses = new[] { new { name = pod.Spec.Containers[0].Name, started = hasStarted, state } },
         };
         return Api.CoreV1.PatchNamespacedPodStatusAsync(new(new { status }, V1Patch.PatchType.MergePatch), pod.Name(), pod.Namespace());
     }

@@ -10,7 +10,7 @@ namespace MultiDc.Upgrade.Tests.Chart;
 public sealed class PodTests(ControlPlane plane, ITestOutputHelper output) : IClassFixture<ControlPlane>, IDisposable
 {
     /// <summary>What kubectl prints if a silo answers the API server's proxy with status 503.</summary>
-    internal const string RefusalThroughProxy =
+    private const string RefusalThroughProxy =
         "Error from server (ServiceUnavailable): the server is currently unable to handle the request";
 
     private const string WithRedis =

@@ -7,6 +7,9 @@ namespace MultiDc.Upgrade.Tests.Chart;
 /// <summary>Reports the silos of a namespace as ready without running them. A pod whose image has the tag "bad" never starts.</summary>
 internal sealed class SimulatedPods : IAsyncDisposable
 {
+    // The API server needs an address to proxy a request. SimulatedCluster answers for it.
+    private const string Address = "198.18.2.1";
+
     private readonly ControlPlane plane;
     private readonly string space;
     private readonly CancellationTokenSource stop = new();
@@ -52,7 +55,8 @@ internal sealed class SimulatedPods : IAsyncDisposable
                 }
                 else if (pod.Status.Phase == "Pending")
                 {
-                    await plane.ReportAsync(pod, "Running", isReady: TagOf(pod) != "bad", hasStarted: TagOf(pod) != "bad");
+                    var starts = TagOf(pod) != "bad";
+                    await plane.ReportAsync(pod, "Running", starts, starts, Address, starts ? null : "CrashLoopBackOff");
                 }
             }
 

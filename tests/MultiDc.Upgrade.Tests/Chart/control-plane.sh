@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs the control plane of Kubernetes with a scheduler, until standard input ends.
-#   control-plane.sh FOLDER API_PORT ETCD_PORT PEER_PORT
+#   control-plane.sh FOLDER API_PORT ETCD_PORT PEER_PORT [OPTION OF THE API SERVER...]
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
 # shellcheck source=infra/functions.sh

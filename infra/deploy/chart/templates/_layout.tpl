@@ -55,3 +55,22 @@ or give its silos settings that do not fit their volumes.
 {{- end -}}
 {{- ternary (add1 $number) $number $isChanged -}}
 {{- end -}}
+
+{{/* True if allowScaleDown lets a datacenter shrink to the number of silos that it has in these values. Takes "root" and "name". */}}
+{{- define "multidc.mayShrink" -}}
+{{- if eq .root.Values.allowScaleDown (include "multidc.scaleDownPermission" .) }}true{{ end -}}
+{{- end -}}
+
+{{/* The value of allowScaleDown that is needed for that. */}}
+{{- define "multidc.scaleDownPermission" -}}
+{{- $silos := 0 -}}
+{{- range include "multidc.local" .root | fromJsonArray -}}
+{{- if eq .name $.name }}{{ $silos = int (default 1 .silos) }}{{ end -}}
+{{- end -}}
+{{- printf "%s:%d" .name $silos -}}
+{{- end -}}
+
+{{/* True if the silos of a datacenter keep its Services away from those that are down. Takes "root" and "dc". */}}
+{{- define "multidc.routes" -}}
+{{- if and (gt (int .dc.silos) 1) (ne (toString .root.Values.routeToRunningSilos) "false") }}true{{ end -}}
+{{- end -}}

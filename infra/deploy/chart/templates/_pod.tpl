@@ -1,4 +1,4 @@
-{{/* What the silos, the test and the bootstrap Job have in common. */}}
+{{/* For pods that do not call the API server. */}}
 {{- define "multidc.pod" -}}
 automountServiceAccountToken: false
 {{- with .Values.serviceAccountName }}

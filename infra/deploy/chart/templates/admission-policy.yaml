@@ -1,25 +1,41 @@
 {{- /* kubectl runs no hooks and continues after an error, so only the API server can guard the output of "helm template". */}}
-{{- $isSupported := semverCompare ">=1.30.0-0" .Capabilities.KubeVersion.Version }}
-{{- $mode := toString .Values.admissionPolicy }}
-{{- if and (eq $mode "true") (not $isSupported) }}
-{{- fail "admissionPolicy needs Kubernetes 1.30 or later" }}
-{{- end }}
-{{- if or (eq $mode "true") (and (eq $mode "auto") $isSupported (not (include "multidc.runsHooks" .))) }}
-{{- $name := printf "multidc.%s.%s" .Release.Namespace .Release.Name }}
+
+{{- /* A policy's binding, and then the beginning of the policy. Takes "root" and "name". */}}
+{{- define "multidc.policy" }}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: {{ .name }}
+  labels: {{- include "multidc.labels" .root | nindent 4 }}
+  annotations: { helm.sh/resource-policy: keep }
+spec:
+  policyName: {{ .name }}
+  validationActions: [Deny]
+---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
-  name: {{ $name }}
-  labels: {{- include "multidc.labels" . | nindent 4 }}
+  name: {{ .name }}
+  labels: {{- include "multidc.labels" .root | nindent 4 }}
   # It must also guard a rollback to a revision that did not have it.
   annotations: { helm.sh/resource-policy: keep }
 spec:
   failurePolicy: Fail
   matchConstraints:
     namespaceSelector:
-      matchLabels: { kubernetes.io/metadata.name: {{ quote .Release.Namespace }} }
+      matchLabels: { kubernetes.io/metadata.name: {{ quote .root.Release.Namespace }} }
     objectSelector:
-      matchLabels: {{- include "multidc.siloLabels" . | nindent 8 }}
+      matchLabels: {{- include "multidc.siloLabels" .root | nindent 8 }}
+{{- end }}
+
+{{- $mode := toString .Values.admissionPolicy }}
+{{- if or (eq $mode "true") (and (eq $mode "auto") (not (include "multidc.runsHooks" .))) }}
+{{- if not (semverCompare ">=1.30.0-0" .Capabilities.KubeVersion.Version) }}
+{{- fail "admissionPolicy needs Kubernetes 1.30 or later. To apply the manifests without this guard, set admissionPolicy=false" }}
+{{- end }}
+{{- $name := printf "multidc.%s.%s" .Release.Namespace .Release.Name }}
+{{- include "multidc.policy" (dict "root" . "name" $name) }}
     resourceRules:
       - { apiGroups: [apps], apiVersions: [v1], operations: [UPDATE], resources: [statefulsets] }
   variables:
@@ -27,30 +43,51 @@ spec:
     - { name: after, expression: "object.metadata.?annotations.orValue({})" }
     - { name: datacenter, expression: "oldObject.metadata.labels['multidc/datacenter']" }
     - { name: generation, expression: "string(oldObject.metadata.generation)" }
+  # A forced apply answers the default reason, Invalid, by deleting the StatefulSet.
   validations:
     - expression: >-
         object.spec.replicas >= oldObject.spec.replicas
         || (variables.after[?'multidc/allow-scale-down-to'].orValue('') == string(object.spec.replicas)
         && variables.after[?'multidc/allow-scale-down-from-generation'].orValue(variables.generation) == variables.generation)
+      reason: Forbidden
       messageExpression: >-
-        'this change removes silos of ' + variables.datacenter + '. If they are drained, set allowScaleDown=' + variables.datacenter
+        'this change removes silos of ' + variables.datacenter + '. If they are drained, set allowScaleDown='
+        + variables.datacenter + ':' + string(object.spec.replicas)
     - expression: object.spec.replicas <= 1 || oldObject.spec.template.metadata.labels[?'multidc/clustering'].orValue('') != 'single'
+      reason: Forbidden
       message: several silos need Redis. First set redisSecret and replace the silo, then add silos
     {{- range $key, $path := dict "clusterId" "clusterId" "zone" "zone" "witness" "witness" "store" "settings.Silo.Store" }}
     - expression: >-
         variables.before[?'multidc/{{ $key }}'].orValue('') == '' || variables.after[?'multidc/{{ $key }}'].orValue('') == ''
         || variables.before['multidc/{{ $key }}'] == variables.after['multidc/{{ $key }}']
+      reason: Forbidden
       message: >-
         {{ $path }} cannot change, because the volumes depend on it. See "Values that cannot change" in docs/operate/kubernetes.md
     {{- end }}
----
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicyBinding
-metadata:
-  name: {{ $name }}
-  labels: {{- include "multidc.labels" . | nindent 4 }}
-  annotations: { helm.sh/resource-policy: keep }
-spec:
-  policyName: {{ $name }}
-  validationActions: [Deny]
+
+{{- /*
+The API server rejects a change of an immutable field before it asks any policy, and a forced apply then deletes the object. So only the
+deletion can be refused. Helm never forces a change in this way, and must be able to uninstall.
+*/}}
+{{- if not (lookup "apps/v1" "StatefulSet" .Release.Namespace "") }}
+{{- include "multidc.policy" (dict "root" . "name" (print $name ".deletion")) }}
+    resourceRules:
+      - { apiGroups: [apps], apiVersions: [v1], operations: [DELETE], resources: [statefulsets] }
+      - { apiGroups: [""], apiVersions: [v1], operations: [DELETE], resources: [configmaps] }
+  matchConditions:
+    - { name: not-on-purpose, expression: "request.options.?propagationPolicy.orValue('') != 'Orphan'" }
+  variables:
+    - { name: isNamespaceDeleted, expression: has(namespaceObject.metadata.deletionTimestamp) }
+  validations:
+    - expression: variables.isNamespaceDeleted || request.kind.kind != 'StatefulSet' || dyn(oldObject).spec.replicas == 0
+      reason: Forbidden
+      message: >-
+        deleting this StatefulSet would stop all its silos at once. To change storage, see "Values that cannot change" in
+        docs/operate/kubernetes.md. To remove the datacenter, first scale it to 0
+    - expression: variables.isNamespaceDeleted || request.kind.kind != 'ConfigMap'
+      reason: Forbidden
+      message: >-
+        this ConfigMap records the values that the volumes depend on. See "Values that cannot change" in docs/operate/kubernetes.md. To
+        delete it on purpose, add --cascade=orphan
+{{- end }}
 {{- end }}

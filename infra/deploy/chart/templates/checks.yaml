@@ -48,6 +48,18 @@
 {{- if and .Values.only (not (has .Values.only $names)) -}}
   {{- fail (printf "only: %s is not one of the datacenters (%s)" .Values.only (join ", " $names)) -}}
 {{- end -}}
+{{- with .Values.allowScaleDown -}}
+  {{- if not (regexMatch "^[a-z0-9-]+:(0|[1-9][0-9]*)$" .) -}}
+    {{- fail "allowScaleDown must name a datacenter and the number of silos that it keeps, such as east:1, or east:0 to remove it" -}}
+  {{- end -}}
+  {{- /* A forgotten permission must not outlast the next change of that number. Another cluster checks its own datacenter. */ -}}
+  {{- $name := splitList ":" . | first -}}
+  {{- $needed := include "multidc.scaleDownPermission" (dict "root" $ "name" $name) -}}
+  {{- if and (ne . $needed) (or (not $.Values.only) (eq $name $.Values.only)) -}}
+    {{- $kept := splitList ":" $needed | last -}}
+    {{- fail (printf "allowScaleDown is %s, but these values keep %s silos of %s. Remove or correct it" . $kept $name) -}}
+  {{- end -}}
+{{- end -}}
 {{- if and .Values.backup.to .Values.backup.existingClaim -}}
   {{- fail "backup.to and backup.existingClaim: set only one of them" -}}
 {{- end -}}

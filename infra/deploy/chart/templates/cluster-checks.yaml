@@ -21,8 +21,10 @@ guards.yaml and admission-policy.yaml cover the other ways to change a release.
   {{- if .isOwn -}}
     {{- /* Kubernetes would delete the pods of a smaller or missing StatefulSet at once, regardless of the disruption budget. */ -}}
     {{- $dc := default dict (get $wanted $name) -}}
-    {{- if and (or (not $dc) (lt (int (default 1 $dc.silos)) (int .spec.replicas))) (ne $name $.Values.allowScaleDown) -}}
-      {{- fail (printf "datacenters or only: these values remove silos of %s. If they are drained, set allowScaleDown=%s" $name $name) -}}
+    {{- $permission := include "multidc.scaleDownPermission" (dict "root" $ "name" $name) -}}
+    {{- if and (or (not $dc) (lt (int (default 1 $dc.silos)) (int .spec.replicas))) (ne $permission $.Values.allowScaleDown) -}}
+      {{- $fact := printf "datacenters or only: these values remove silos of %s" $name -}}
+      {{- fail (printf "%s. If they are drained, set allowScaleDown=%s" $fact $permission) -}}
     {{- end -}}
     {{- if ne $clusterId $.Values.clusterId -}}
       {{- fail (printf "clusterId cannot change from %s, because the stores belong to that system" $clusterId) -}}
@@ -59,11 +61,13 @@ guards.yaml and admission-policy.yaml cover the other ways to change a release.
   {{- range (lookup "v1" "PersistentVolumeClaim" .Release.Namespace "").items -}}
     {{- $name := dig "metadata" "labels" "multidc/datacenter" "" . -}}
     {{- $number := trimPrefix (printf "data-%s-%s-" $.Release.Name $name) .metadata.name -}}
-    {{- if and $name (regexMatch "^[0-9]+$" $number) .spec.volumeName (ne $name $.Values.allowScaleDown) -}}
+    {{- $permission := include "multidc.scaleDownPermission" (dict "root" $ "name" $name) -}}
+    {{- if and $name (regexMatch "^[0-9]+$" $number) .spec.volumeName (ne $permission $.Values.allowScaleDown) -}}
       {{- $dc := default dict (get $wanted $name) -}}
       {{- if or (not $dc) (ge (atoi $number) (int (default 1 $dc.silos))) -}}
         {{- $fact := printf "datacenters: no silo would use the kept volume %s" .metadata.name -}}
-        {{- fail (printf "%s. Use the earlier values. If its silo was drained, delete the claim or set allowScaleDown=%s" $fact $name) -}}
+        {{- $remedy := printf "If its silo was drained, delete the claim or set allowScaleDown=%s" $permission -}}
+        {{- fail (printf "%s. Use the earlier values. %s" $fact $remedy) -}}
       {{- end -}}
     {{- end -}}
   {{- end -}}

@@ -65,8 +65,9 @@ data: {{ include "multidc.volumeValues" $context }}
 {{- include "multidc.marker" (dict "root" $ "name" (printf $name .)) }}
 {{- end }}
 {{- /* Argo CD does not prune a marker while a skipped hook has its name. */}}
-{{- if or $canLookUp (ne $dc.name $.Values.allowScaleDown) }}
-{{- include "multidc.markerProbe" (dict "root" $ "name" (printf $name $silos) "stopsSync" (ne $dc.name $.Values.allowScaleDown)) }}
+{{- $mayShrink := include "multidc.mayShrink" (dict "root" $ "name" $dc.name) }}
+{{- if or $canLookUp (not $mayShrink) }}
+{{- include "multidc.markerProbe" (dict "root" $ "name" (printf $name $silos) "stopsSync" (not $mayShrink)) }}
 {{- end }}
 {{- end }}
 {{- end }}

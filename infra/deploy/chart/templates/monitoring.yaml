@@ -10,7 +10,11 @@ metadata:
   labels: {{ toJson $labels }}
 spec:
   selector:
+    {{- if include "multidc.routes" $context }}
+    matchLabels: {{ merge (dict "multidc/metrics" $dc.name) (include "multidc.labels" $ | fromYaml) | toJson }}
+    {{- else }}
     matchLabels: {{- include "multidc.datacenterLabels" $context | nindent 6 }}
+    {{- end }}
   endpoints:
     - port: web
       scheme: https

@@ -4,6 +4,11 @@
 {{- $name := print .Release.Name "-rollout" }}
 {{- $labels := include "multidc.labels" . | fromYaml }}
 {{- $script := .Files.Get "files/replace-silos.sh" }}
+{{- /* The permission to ignore links names one change, so that it does nothing if it is forgotten. All clusters get the same name. */}}
+{{- $change := list (omit .Values "rollout" "only" "allowScaleDown") .Chart.Version | toJson | sha256sum | trunc 8 | print "change-" }}
+{{- if eq (toString $rollout.ignoreLinks) "true" }}
+{{- fail (printf "rollout.ignoreLinks must name the change that fixes the links. For these values, set rollout.ignoreLinks=%s" $change) }}
+{{- end }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -95,7 +100,7 @@ spec:
             - {{ int $rollout.pauseSeconds | quote }}
             - --timeout
             - {{ int $rollout.timeoutSeconds | quote }}
-            {{- if $rollout.ignoreLinks }}
+            {{- if eq (toString $rollout.ignoreLinks) $change }}
             - --ignore-links
             {{- end }}
             {{- range $i, $dc := .Values.datacenters }}

@@ -1,6 +1,11 @@
-{{- /* Every Service lists pods that are not ready, because those are the silos that the system cannot spare. */}}
+{{- /*
+Every Service lists pods that are not ready, because those are the silos that the system cannot spare. Several silos therefore take each
+other out of the Services, with a label: see routing.yaml.
+*/}}
 {{- range $dc := include "multidc.local" . | fromJsonArray }}
 {{- $labels := include "multidc.datacenterLabels" (dict "root" $ "dc" $dc) }}
+{{- $selector := fromYaml $labels }}
+{{- if include "multidc.routes" (dict "root" $ "dc" $dc) }}{{ $_ := set $selector "multidc/clustering" "redis" }}{{ end }}
 ---
 apiVersion: v1
 kind: Service
@@ -9,7 +14,7 @@ metadata:
   labels: {{- $labels | nindent 4 }}
 spec:
   publishNotReadyAddresses: true
-  selector: {{- $labels | nindent 4 }}
+  selector: {{ toJson $selector }}
   ports:
     - { name: gateway, port: 30000 }
     - { name: web, port: 8090 }
@@ -34,7 +39,7 @@ spec:
   loadBalancerSourceRanges: {{ toJson . }}
   {{- end }}
   publishNotReadyAddresses: true
-  selector: {{- $labels | nindent 4 }}
+  selector: {{ toJson $selector }}
   ports:
     - { name: gateway, port: {{ default ":30000" $dc.gateway | splitList ":" | last }}, targetPort: 30000 }
 {{- end }}

@@ -3,6 +3,7 @@
 {{- range $dc := include "multidc.local" . | fromJsonArray }}
 {{- $context := dict "root" $ "dc" $dc }}
 {{- $labels := include "multidc.datacenterLabels" $context | fromYaml }}
+{{- $routes := include "multidc.routes" $context }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -15,7 +16,7 @@ metadata:
     multidc/{{ $key }}: {{ quote $value }}
     {{- end }}
     multidc/layout: {{ quote $layout }}
-    {{- if eq $dc.name $values.allowScaleDown }}
+    {{- if include "multidc.mayShrink" (dict "root" $ "name" $dc.name) }}
     multidc/allow-scale-down-to: {{ default 1 $dc.silos | quote }}
     {{- with lookup "apps/v1" "StatefulSet" $.Release.Namespace $dc.fullName }}
     # A rollback to this revision must not use the permission again.
@@ -40,7 +41,13 @@ spec:
       annotations:
         {{- merge (dict "multidc/settings" (include "multidc.settings" $context)) $values.podAnnotations | toYaml | nindent 8 }}
     spec:
+      {{- if $routes }}
+      automountServiceAccountToken: true
+      serviceAccountName: {{ default $dc.fullName $values.serviceAccountName | quote }}
+      {{- include "multidc.podPolicy" $ | nindent 6 }}
+      {{- else }}
       {{- include "multidc.pod" $ | nindent 6 }}
+      {{- end }}
       # This keeps the silo from being PID 1, which a crash in native code may fail to terminate.
       shareProcessNamespace: true
       # The silo hands over its shards, closes its store, and gives up after 40 s.
@@ -73,6 +80,14 @@ spec:
             - name: MULTIDC_Silo__Redis
               valueFrom: { secretKeyRef: { name: {{ quote . }}, key: redis } }
             {{- end }}
+            {{- if $routes }}
+            - name: MULTIDC_POD_SELECTOR
+              value: app.kubernetes.io/name=multidc,app.kubernetes.io/instance={{ $.Release.Name }},multidc/datacenter={{ $dc.name }}
+            {{- end }}
+          {{- if and $routes (semverCompare ">=1.30.0-0" $.Capabilities.KubeVersion.Version) }}
+          # The silo serves until it has left the Services.
+          lifecycle: { preStop: { sleep: { seconds: 5 } } }
+          {{- end }}
           {{- with compact (list $values.settingsSecret $dc.settingsSecret) }}
           envFrom:
             {{- range . }}

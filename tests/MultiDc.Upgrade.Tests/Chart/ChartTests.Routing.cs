@@ -1,0 +1,108 @@
+using k8s;
+using k8s.Models;
+using MultiDc.Testing;
+
+namespace MultiDc.Upgrade.Tests.Chart;
+
+// The pods that the Services of a datacenter with several silos lead to.
+public sealed partial class ChartTests
+{
+    [Fact]
+    public async Task The_Services_leave_out_a_killed_silo_until_it_is_back()
+    {
+        const string Space = "routing";
+        await plane.InstallAsync(Space, plane.ZoneValues, "--set", $"{Redis},datacenters[0].silos=2,loadBalancer.enabled=true");
+        V1Pod[] pods = [.. (await ScheduledAsync(Space, 4)).Where(static pod => pod.GetLabel("multidc/datacenter") == "east")];
+        var (redisPort, siloPort, gatewayPort) = (TestPorts.Next(), TestPorts.Next(), TestPorts.Next());
+        await using var redis = new TestProcess("redis-server", "--bind", "127.0.0.1", "--port", $"{redisPort}", "--save", "").Start();
+
+        // Neither pod is ever ready, as while another datacenter is down.
+        await using var first = await StartAsync(0);
+        await UntilRoutedAsync("multidc-east-0");
+        await using (var second = await StartAsync(1))
+        {
+            await UntilRoutedAsync("multidc-east-0 multidc-east-1");
+        }
+
+        // Kubernetes still reports the pod as running, as it does on a lost node.
+        await UntilRoutedAsync("multidc-east-0");
+        Assert.Equal("multidc-east-0 multidc-east-1", await SelectedAsync(Space, "multidc-east-metrics"));
+        await using var restarted = await StartAsync(1);
+        await UntilRoutedAsync("multidc-east-0 multidc-east-1");
+
+        await plane.Api.CoreV1.DeleteNamespacedPodAsync("multidc-east-0", Space);
+        await UntilRoutedAsync("multidc-east-1");
+        Assert.DoesNotContain("[1840]", first.All + restarted.All);
+
+        async Task UntilRoutedAsync(string names)
+        {
+            await Until.SeenAsync(() => SelectedAsync(Space, "multidc-east"), seen => seen == names);
+            Assert.Equal(names, await SelectedAsync(Space, "multidc-east-gateway"));
+        }
+
+        async Task<RunningProcess> StartAsync(int number)
+        {
+            var (pod, address) = (pods[number], $"127.0.0.{number + 1}");
+            await plane.ReportAsync(pod, "Running", isReady: false, address: address);
+            string[] settings =
+            [
+                $"Silo:Name={pod.Name()}", $"Silo:Address={address}", $"Silo:SiloPort={siloPort}", $"Silo:GatewayPort={gatewayPort}",
+                "Silo:Clustering=Redis", $"Silo:Redis=127.0.0.1:{redisPort}", $"MultiDc:DataFolder={plane.PathOf(pod.Uid())}.data",
+                "MultiDc:Datacenter=east", "MultiDc:Datacenters:0:Name=east", $"MultiDc:Datacenters:0:Gateways:0=127.0.0.1:{gatewayPort}",
+            ];
+            var selector = pod.Spec.Containers[0].Env.Single(static variable => variable.Name == "MULTIDC_POD_SELECTOR");
+            string[] command = [TestProcess.Dotnet, Release.Today.Silo, "run", .. settings.Select(static one => $"--set={one}")];
+            var silo = (await plane.InPodAsync(pod, [$"{selector.Name}={selector.Value}", .. command])).Start();
+            await silo.WaitForLineAsync("serves on gateway");
+            return silo;
+        }
+    }
+
+    [Fact]
+    public async Task Prometheus_finds_each_datacenter_through_one_Service_that_lists_all_its_silos()
+    {
+        const string Values = $"{FiveSilos},monitoring.tlsSecret=p,loadBalancer.enabled=true";
+        var services = (await RenderAsync<V1Service>("services", Values)).Concat(await RenderAsync<V1Service>("routing", Values)).ToArray();
+        var monitors = await HelmAsync("any", "template", Values, "--show-only", "templates/monitoring.yaml");
+        var scraped = monitors.Split("  selector:\n").Skip(1)
+            .Select(static rest => KubernetesYaml.Deserialize<V1LabelSelector>(rest.Split("  endpoints:")[0]).MatchLabels)
+            .Select(labels => Assert.Single(services, service => labels.All(service.Labels().Contains))).ToArray();
+        Assert.Equal(["multidc-east", "multidc-west-metrics", "multidc-north-metrics"], scraped.Select(static one => one.Name()));
+        Assert.All(scraped, static service => Assert.DoesNotContain("multidc/clustering", service.Spec.Selector.Keys));
+    }
+
+    [Fact]
+    public async Task Several_silos_of_the_plain_manifests_may_take_each_other_out_of_their_Services()
+    {
+        const string Space = "several";
+        var overlay = Directory.CreateDirectory(plane.PathOf(Space)).FullName;
+        var deploy = Path.GetRelativePath(overlay, Repository.PathOf("infra", "deploy"));
+        await File.WriteAllTextAsync(
+            Path.Combine(overlay, "kustomization.yaml"),
+            $"{{ resources: [{deploy}/east], components: [{deploy}/several-silos], replicas: [{{ name: multidc, count: 2 }}] }}");
+        await plane.CreateNamespaceAsync(Space);
+        await plane.RunAsync("kubectl", "apply", "--kustomize", overlay, "--namespace", Space, "--validate=strict");
+        await Until.SeenAsync(() => SelectedAsync(Space, "multidc"), static seen => seen == "multidc-0 multidc-1");
+        await Until.SeenAsync(() => SelectedAsync(Space, "multidc-redis"), static seen => seen == "multidc-redis-0");
+
+        var pod = await plane.Api.CoreV1.ReadNamespacedPodAsync("multidc-0", Space);
+        var selector = pod.Spec.Containers[0].Env.Single(static variable => variable.Name == "MULTIDC_POD_SELECTOR").Value;
+        var listed = await (await plane.InPodAsync(pod, "kubectl", "get", "pods", "--selector", selector, "--output", "name")).RunAsync();
+        Assert.Equal("pod/multidc-0\npod/multidc-1\n", listed.EnsureSuccess().Output);
+        Assert.Equal(("yes\n", "no\n"), ((await MayPatchAsync("multidc-1")).Output, (await MayPatchAsync("multidc-redis-0")).Output));
+        await plane.RunAsync("kubectl", "label", "pod/multidc-1", "multidc/clustering=absent", "--overwrite", "--namespace", Space);
+        Assert.Equal("multidc-0", await SelectedAsync(Space, "multidc"));
+        Assert.Equal("multidc-0", await SelectedAsync(Space, "multidc-gateway"));
+
+        Task<ProcessResult> MayPatchAsync(string name) => plane.Tool(
+            "kubectl", "auth", "can-i", "patch", $"pod/{name}", "--namespace", Space,
+            $"--as=system:serviceaccount:{Space}:{pod.Spec.ServiceAccountName}").RunAsync();
+    }
+
+    private async Task<string> SelectedAsync(string space, string service)
+    {
+        var selector = (await plane.Api.CoreV1.ReadNamespacedServiceAsync(service, space)).Spec.Selector;
+        var pods = (await plane.Api.CoreV1.ListNamespacedPodAsync(space)).Items;
+        return string.Join(' ', pods.Where(pod => selector.All(pod.Labels().Contains)).Select(static pod => pod.Name()));
+    }
+}
