@@ -68,7 +68,8 @@ public sealed partial class DeployFileTests : IDisposable
         Assert.Equal(("Parallel", "OnDelete"), (silos.PodManagementPolicy, silos.UpdateStrategy?.Type));
         var budget = objects.OfType<V1PodDisruptionBudget>().Single().Spec;
         Assert.Equal(("1", "IfHealthyBudget"), (budget.MaxUnavailable.Value, budget.UnhealthyPodEvictionPolicy));
-        Assert.Equal(silos.Template.Metadata.Labels, budget.Selector.MatchLabels);
+        Assert.Equal(silos.Selector.MatchLabels, budget.Selector.MatchLabels);
+        Assert.All(budget.Selector.MatchLabels, label => Assert.Equal(label.Value, silos.Template.Metadata.Labels[label.Key]));
         Assert.All(objects.OfType<V1Service>(), static service => Assert.True(service.Spec.PublishNotReadyAddresses));
     }
 
