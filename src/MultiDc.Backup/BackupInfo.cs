@@ -35,11 +35,4 @@ public sealed record RestoredBackup(BackupInfo Backup, IReadOnlyList<RestoredKey
 /// <param name="Same">The number of keys that had the right value already.</param>
 /// <param name="Deleted">The number of keys that the backup does not have.</param>
 /// <param name="Expired">The number of keys that were left out because their time to live is over.</param>
-public sealed record RestoredKeyspace(string NameInBackup, string Name, long Written, long Same, long Deleted, long Expired)
-{
-    /// <summary>The number of keys that clients wrote during the restore, and that keep their values.</summary>
-    internal long Kept { get; init; }
-
-    /// <summary>One of those keys, quoted for a message.</summary>
-    internal string? FirstKept { get; init; }
-}
+public sealed record RestoredKeyspace(string NameInBackup, string Name, long Written, long Same, long Deleted, long Expired);

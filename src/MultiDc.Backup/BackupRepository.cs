@@ -75,12 +75,13 @@ public sealed class BackupRepository
         cancellationToken);
 
     /// <summary>
-    /// Checks a backup, and then writes its keyspaces to a running system. Those that do not exist are created with their settings. This is
-    /// not atomic: after a failure or a cancellation, the message of the exception says how to go on.
+    /// Checks a backup, and then writes its keyspaces to a running system. Those that do not exist are created with their settings. Other
+    /// clients get <see cref="RejectionReason.NotReady"/> until a keyspace is whole, and the calls of global grains wait. After a failure
+    /// or a cancellation, the message of the exception says how to go on.
     /// </summary>
     /// <param name="client">The system.</param>
     /// <param name="options">Null: all of the newest backup, if none of its keyspaces has keys in the system.</param>
-    /// <param name="cancellationToken">Interrupts the restore. What was written stays.</param>
+    /// <param name="cancellationToken">Interrupts the restore. A keyspace that it has begun to write stays closed.</param>
     public Task<RestoredBackup> RestoreAsync(
         IMultiDcClient client, RestoreOptions? options = null, CancellationToken cancellationToken = default)
     {

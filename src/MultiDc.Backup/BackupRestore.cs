@@ -1,4 +1,4 @@
-using MultiDc.Backup.Conflicts;
+using MultiDc.Backup.Exclusion;
 using MultiDc.Client;
 using MultiDc.Grains;
 using MultiDc.Ring;
@@ -25,13 +25,13 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
     /// <exception cref="BackupException">It has keys and may not, or does not answer.</exception>
     public async Task<ExistingKeyspace?> FindAsync(string name, CancellationToken cancellationToken) =>
         await ListAsync(name, cancellationToken).ConfigureAwait(false) is { } keyspace
-            ? await ExamineAsync(keyspace, cancellationToken).ConfigureAwait(false)
+            ? await ExamineAsync(keyspace, keyspace.IsRestoring, cancellationToken).ConfigureAwait(false)
             : null;
 
     /// <summary>Waits for a keyspace that was just created. Only the ring knows its identity, and a datacenter may lag.</summary>
     /// <inheritdoc cref="FindAsync" path="/exception"/>
     public async Task<ExistingKeyspace> FindNewAsync(string name, KeyspaceDescriptor? former, CancellationToken cancellationToken) =>
-        await ExamineAsync(await WaitForNewAsync(name, former, cancellationToken).ConfigureAwait(false), cancellationToken)
+        await ExamineAsync(await WaitForNewAsync(name, former, cancellationToken).ConfigureAwait(false), false, cancellationToken)
             .ConfigureAwait(false);
 
     /// <summary>Waits until the datacenter lists a keyspace with other shards than the former ones.</summary>
@@ -57,13 +57,20 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
             ?? throw new BackupException(BackupError.Unavailable, "no datacenter returned its keyspaces"))
         .FirstOrDefault(keyspace => keyspace.Name == name);
 
-    private async Task<ExistingKeyspace> ExamineAsync(KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
+    /// <summary>Decides whether a restore may write to a keyspace, and where it goes on.</summary>
+    /// <param name="keyspace">The keyspace.</param>
+    /// <param name="wasClosed">True if an earlier restore has left it closed, so that no client has changed it since.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    /// <inheritdoc cref="FindAsync" path="/exception"/>
+    public async Task<ExistingKeyspace> ExamineAsync(KeyspaceDescriptor keyspace, bool wasClosed, CancellationToken cancellationToken)
     {
         var name = keyspace.Name;
         var hasKeys = await LiveKeys.AnyAsync(work, keyspace, cancellationToken).ConfigureAwait(false);
 
-        // Overwriting promises exactly the keys of the backup, so it leaves no part out.
+        // A finished restore has opened its keyspace, and an unfinished one has not. Overwriting promises exactly the keys of the backup,
+        // so it leaves no part out.
         var checkpoint = checkpoints.Read(keyspace);
+        checkpoint = hasKeys && checkpoint?.IsDone == wasClosed ? null : checkpoint;
         checkpoint = !hasKeys || (options.Overwrite && checkpoint is not null) ? new(checkpoint is { IsCreated: true }) : checkpoint;
         return checkpoint is not null || options.Overwrite ? new(keyspace, hasKeys) { Checkpoint = checkpoint }
             : throw new BackupException(
@@ -78,11 +85,12 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
     /// <see cref="LimitAsync"/> sets them when the keys are written. Its revisions begin above those of the backup.
     /// </summary>
     /// <exception cref="BackupException">It cannot be created.</exception>
-    public async Task<ExistingKeyspace> CreateAsync(KeyspaceBackup backup, string name, CancellationToken cancellationToken)
+    public async Task<ExistingKeyspace> CreateAsync(
+        KeyspaceBackup backup, string name, string? closedFor, CancellationToken cancellationToken)
     {
         var unlimited = backup.Settings with
         {
-            Name = name, MaxValueBytes = null, MaxShardBytes = null,
+            Name = name, MaxValueBytes = null, MaxShardBytes = null, Restore = closedFor,
             FirstIndex = options.AllowLowerRevisions ? 0 : backup.LastRevision.Value,
         };
         var wanted = await FitAsync(unlimited, cancellationToken).ConfigureAwait(false);
@@ -129,13 +137,14 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
     }
 
     /// <summary>Writes the keys. If the keyspace has keys, only those that differ. Overwriting deletes all others.</summary>
-    /// <remarks>Held locks are left alone. So are keys that clients have changed since the restore began, unless it overwrites.</remarks>
+    /// <remarks>The keyspace must be closed. What belongs to running processes is left alone.</remarks>
     /// <exception cref="BackupDamagedException">A part is damaged. All parts before it are restored.</exception>
     /// <exception cref="BackupException">A write failed.</exception>
     public async Task<RestoredKeyspace> RunAsync(
-        KeyspaceBackup backup, ExistingKeyspace into, IClientChanges changes, CancellationToken cancellationToken)
+        KeyspaceBackup backup, ExistingKeyspace into, ClosedKeyspaces closed, CancellationToken cancellationToken)
     {
         var keyspace = into.Keyspace;
+        RestorePass.Show(keyspace.Name, closed.Id);
         if (into is { HasKeys: true, Checkpoint: { } from } && !options.Overwrite)
         {
             var isThere = await IsStillThereAsync(backup, keyspace, from, cancellationToken).ConfigureAwait(false);
@@ -144,10 +153,8 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
                 $"{keyspace.Name}: going on {(isThere ? $"after {Counted.Of(from.Keys, "key")}" : "with a comparison of all keys")}");
         }
 
-        checkpoints.Save(keyspace, into.Checkpoint is { } begun ? begun with { Position = changes.Position } : null);
-        var kept = new KeptKeys(work, keyspace, changes);
-        var overwritten = new OverwrittenKeys(work, keyspace, changes);
-        var counts = new Counts(kept, overwritten, changes) { Same = into.Checkpoint?.Keys ?? 0, Expired = into.Checkpoint?.Expired ?? 0 };
+        checkpoints.Save(keyspace, into.Checkpoint);
+        var counts = new Counts(closed) { Same = into.Checkpoint?.Keys ?? 0, Expired = into.Checkpoint?.Expired ?? 0 };
         if (into.HasKeys && options.Overwrite && keyspace.MaxShardBytes is not null)
         {
             // A full shard accepts only deletions.
@@ -155,25 +162,14 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
         }
 
         await PassAsync(backup, into, onlyDeletes: false, counts, cancellationToken).ConfigureAwait(false);
-        if (overwritten.Count > 0)
-        {
-            work.Progress.Notice(
-                $"{keyspace.Name}: the restore has overwritten concurrent changes to {Counted.Of(overwritten.Count, "key")}. An "
-                + "application still uses this keyspace, and may hold data that no longer exists. Restart it");
-        }
 
         // Only a write notices a drop, and the last parts may have needed none.
         return (await ListAsync(keyspace.Name, cancellationToken).ConfigureAwait(false))?.Origin == keyspace.Origin
-            ? new(
-                backup.Settings.Name, keyspace.Name, counts.Written - kept.RefusedPuts, counts.Same, counts.Deleted - kept.RefusedDeletes,
-                counts.Expired)
-            {
-                Kept = kept.Count, FirstKept = kept.First,
-            }
+            ? new(backup.Settings.Name, keyspace.Name, counts.Written, counts.Same, counts.Deleted, counts.Expired)
             : throw BackupProblem.Of(keyspace.Name, RejectionReason.UnknownKeyspace, "it was dropped meanwhile");
     }
 
-    // Keys may have been deleted or added since. Silos count them without sending them.
+    // Keys may have expired since. Silos count them without sending them.
     private async Task<bool> IsStillThereAsync(
         KeyspaceBackup backup, KeyspaceDescriptor keyspace, RestoreCheckpoint from, CancellationToken cancellationToken)
     {
@@ -198,12 +194,12 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
         KeyspaceBackup backup, ExistingKeyspace into, bool onlyDeletes, Counts counts, CancellationToken cancellationToken)
     {
         var (keyspace, hasKeys) = into;
+        var ofProcesses = new ProcessKeys(keyspace, backup.Settings);
         var bound = client.WritingOnlyTo(keyspace);
         var locks = new HeldLocks(client, timeout);
         await using var writes = new BulkWriter(bound, keyspace.Name, keyspace, timeout, null, cancellationToken)
         {
             OnDelay = work.Progress.Notice,
-            Conflicts = options.Overwrite ? counts.Overwritten : counts.Kept,
         };
 
         // A checkpoint holds as soon as the rows before it are written.
@@ -215,11 +211,10 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
             var part = backup.Parts[i];
             var entries = work.Folder.Read(part, after);
             var isLast = i == backup.Parts.Count - 1;
-            await using var existing = hasKeys
-                ? Existing(keyspace, after, isLast ? null : part.Last, cancellationToken).GetAsyncEnumerator(cancellationToken)
-                : AsyncEnumerable.Empty<KeyValueEntry>().GetAsyncEnumerator(cancellationToken);
+            await using var existing = Existing(keyspace, after, isLast ? null : part.Last, cancellationToken)
+                .GetAsyncEnumerator(cancellationToken);
             var hasExisting = await existing.MoveNextAsync().ConfigureAwait(false);
-            foreach (var entry in entries.Where(static entry => !OrleansKey.IsOfRunningSilo(entry.Key.Span)))
+            foreach (var entry in entries.Where(entry => !ofProcesses.Contains(entry)).Select(ofProcesses.Release))
             {
                 if (entry.Lease != 0 && HeldLocks.IsPlace(entry.Key.Span))
                 {
@@ -264,10 +259,9 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
 
         void SaveCheckpoint()
         {
-            // The checkpoint never passes a kept key, so that a resumed restore reports that key too.
-            while (pending.TryPeek(out var next) && next.Rows <= writes.WrittenWithoutGap && counts.Kept.Count == 0)
+            while (pending.TryPeek(out var next) && next.Rows <= writes.WrittenWithoutGap)
             {
-                checkpoints.Save(keyspace, pending.Dequeue().Checkpoint with { Position = counts.Changes.Position });
+                checkpoints.Save(keyspace, pending.Dequeue().Checkpoint);
             }
         }
 
@@ -288,35 +282,17 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
         async ValueTask AddAsync(WriteOperation operation, KeyValueEntry? present)
         {
             addedRows++;
+            counts.Closed.NoteChanged(keyspace.Name);
             if (!await writes.AddAsync(new(operation, Present: present?.ModifyRevision ?? default)).ConfigureAwait(false))
             {
                 await EndAsync().ConfigureAwait(false);
             }
         }
 
-        // Reports the key if a client has written it since the restore began.
-        bool TryDiscard(KeyValueEntry present)
-        {
-            if (OrleansKey.IsIndexMark(present.Key.Span, present.Value.Span))
-            {
-                return options.Overwrite;
-            }
-
-            if (!options.Overwrite)
-            {
-                counts.Kept.AddWritten(present.Key);
-            }
-            else if (counts.Changes.IsNew(present))
-            {
-                counts.Overwritten.AddWritten(present.Key);
-            }
-
-            return options.Overwrite;
-        }
-
         async ValueTask DeleteAsync(KeyValueEntry present)
         {
-            if (!TryDiscard(present))
+            // Without overwriting, a mark of an index can only come from a state that this restore has written.
+            if (ofProcesses.IsHeld(present) || (!options.Overwrite && OrleansKey.IsIndexMark(present.Key.Span, present.Value.Span)))
             {
                 return;
             }
@@ -324,16 +300,24 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
             counts.Deleted++;
             Report();
             await AddAsync(new DeleteOperation(present.Key.ToArray()), present).ConfigureAwait(false);
+            if (OrleansKey.TicksOf(present) is { } ticks)
+            {
+                await AddAsync(new DeleteOperation(ticks), null).ConfigureAwait(false);
+            }
         }
 
         async ValueTask RestoreAsync(BackupEntry entry, KeyValueEntry? present)
         {
+            if (present is not null && ofProcesses.IsHeld(present))
+            {
+                return;
+            }
+
             var left = RestoreWrites.TimeLeft(backup, entry, work.Time.GetUtcNow());
 
             // If the interrupted run has written a key with a time to live, it has its end already.
             var isSame = present is not null && present.Value.Span.SequenceEqual(entry.Value!.Value.Span)
-                && (left is null ? present.Lease.IsNone : !present.Lease.IsNone && !options.Overwrite)
-                && !(options.Overwrite && OrleansKey.IsTickHorizon(entry));
+                && (left is null ? present.Lease.IsNone : !present.Lease.IsNone && !options.Overwrite);
             if (left < TimeToLive.MinLength && !isSame)
             {
                 counts.Expired += onlyDeletes ? 0 : 1;
@@ -350,29 +334,10 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
                 return;
             }
 
-            var wasDeleted = counts.Changes.WasDeleted(entry.Key, present);
-            if (isSame && wasDeleted && !options.Overwrite)
-            {
-                // An earlier run may have ended before it could undo its write.
-                counts.Kept.AddDoubtful(entry.Key);
-                return;
-            }
-
             if (isSame)
             {
                 counts.Same++;
                 Report();
-                return;
-            }
-
-            if (present is not null && !TryDiscard(present))
-            {
-                return;
-            }
-
-            if (wasDeleted && !options.Overwrite)
-            {
-                counts.Kept.AddDeleted(entry.Key);
                 return;
             }
 
@@ -387,9 +352,7 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
     private IAsyncEnumerable<KeyValueEntry> Existing(
         KeyspaceDescriptor keyspace, byte[]? after, byte[]? upTo, CancellationToken cancellationToken) =>
         keyspace.HasRegisters ? new RegisterScan(work, keyspace).RunAsync(after, upTo, cancellationToken)
-        : PatientScan.RunAsync(work, keyspace.Name, after, upTo, cancellationToken)
-            .Where(static entry => entry.Lease.IsNone || !HeldLocks.IsPlace(entry.Key.Span))
-            .Where(static entry => !OrleansKey.IsOfRunningSilo(entry.Key.Span));
+        : PatientScan.RunAsync(work, keyspace.Name, after, upTo, cancellationToken);
 
     // A creation is checked against the current ring, but a datacenter returns its own copy, which can lag.
     private async Task<bool> LearnsOfReplacementAsync(KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
@@ -441,13 +404,9 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
         };
     }
 
-    private sealed class Counts(KeptKeys kept, OverwrittenKeys overwritten, IClientChanges changes)
+    private sealed class Counts(ClosedKeyspaces closed)
     {
-        public KeptKeys Kept => kept;
-
-        public OverwrittenKeys Overwritten => overwritten;
-
-        public IClientChanges Changes => changes;
+        public ClosedKeyspaces Closed => closed;
 
         public long Written { get; set; }
 

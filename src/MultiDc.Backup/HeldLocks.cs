@@ -19,9 +19,6 @@ internal sealed class HeldLocks(IMultiDcClient client, TimeSpan timeout)
 
     private static ReadOnlySpan<byte> Semaphores => "multidc.semaphore/"u8;
 
-    /// <summary>Even a new system has this key, so it does not count as one.</summary>
-    public static bool IsOfBackups(ReadOnlySpan<byte> key) => key.StartsWith(Locks) && GuardsOf(key)[0] == OfBackups;
-
     /// <summary>True if a key with a lease is a held lock, or a held place of a semaphore.</summary>
     public static bool IsPlace(ReadOnlySpan<byte> key) => key.StartsWith(Locks) || key.StartsWith(Semaphores);
 

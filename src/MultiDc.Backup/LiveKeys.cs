@@ -25,6 +25,8 @@ internal static class LiveKeys
 
     public static async Task<bool> AnyAsync(BackupWork work, KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
     {
+        RestorePass.Show(keyspace.Name, RestorePass.Look);
+        var ofProcesses = new ProcessKeys(keyspace);
         if (keyspace.HasRegisters)
         {
             return await new RegisterScan(work, keyspace).RunAsync(null, null, cancellationToken).AnyAsync(cancellationToken)
@@ -46,8 +48,7 @@ internal static class LiveKeys
                 && await PatientScan.RunAsync(work, keyspace.Name, null, null, cancellationToken).AnyAsync(IsData, cancellationToken)
                     .ConfigureAwait(false));
         }
-    }
 
-    private static bool IsData(KeyValueEntry entry) =>
-        !HeldLocks.IsOfBackups(entry.Key.Span) && !OrleansKey.IsOfRunningSilo(entry.Key.Span);
+        bool IsData(KeyValueEntry entry) => !ofProcesses.IsHeld(entry);
+    }
 }

@@ -2,14 +2,9 @@ using MultiDc.Ring;
 
 namespace MultiDc.Backup;
 
-/// <summary>Keeps Orleans' membership tables out of restores, because an outdated table can shut down running silos.</summary>
+/// <summary>Restores no keys of a membership keyspace, because they all belong to running silos.</summary>
 internal sealed class MembershipRestore(BackupRestore restore, Reporter progress)
 {
-    /// <summary>The warning for a keyspace that has membership tables, but does not declare so.</summary>
-    public static string DescribeUndeclared(KeyspaceBackup keyspace) =>
-        $"{keyspace.Settings.Name}: warning: this keyspace has Orleans' membership tables, which the restore brings back too. An outdated "
-        + "table can shut down running silos. Give membership its own keyspace: see docs/operate/keyspaces.md#purpose";
-
     /// <summary>The live keyspace decides if it has a purpose, so that a wrong one can be corrected before a restore.</summary>
     public async Task<bool> AppliesToAsync(KeyspaceBackup backup, string name, CancellationToken cancellationToken)
     {
@@ -23,7 +18,7 @@ internal sealed class MembershipRestore(BackupRestore restore, Reporter progress
     {
         if (await restore.ListAsync(name, cancellationToken).ConfigureAwait(false) is null)
         {
-            await restore.CreateAsync(backup, name, cancellationToken).ConfigureAwait(false);
+            await restore.CreateAsync(backup, name, closedFor: null, cancellationToken).ConfigureAwait(false);
             await restore.LimitAsync(backup, name, cancellationToken).ConfigureAwait(false);
         }
 

@@ -5,7 +5,7 @@ namespace MultiDc.Backup;
 /// <summary>What a key of the Orleans providers is for. The kind decides how a partial restore treats the key.</summary>
 internal enum OrleansKeyKind
 {
-    /// <summary>Not a key of the providers, or one of their settings. It comes back whenever it is missing.</summary>
+    /// <summary>Not a key of the providers. It comes back whenever it is missing.</summary>
     Ordinary,
 
     /// <summary>A grain's state, or a part of a large one.</summary>
@@ -17,8 +17,11 @@ internal enum OrleansKeyKind
     /// <summary>Says that a state or reminder was copied from another provider. It comes back with its grain's state.</summary>
     CopyMark,
 
-    /// <summary>A running process maintains it, such as a claim or an index entry, so it never comes back.</summary>
+    /// <summary>Silos derive it from other keys, such as an index entry. It comes back only with the whole keyspace.</summary>
     Owned,
+
+    /// <summary>It belongs to running silos, such as a claim or a membership table. See <see cref="ProcessKeys"/>.</summary>
+    OfProcess,
 
     /// <summary>A consumer's progress. It never comes back, and is named if the consumer's state does.</summary>
     Subscription,
@@ -37,6 +40,9 @@ internal enum OrleansKeyKind
 internal readonly record struct OrleansKey(OrleansKeyKind Kind, string Application, string Grain)
 {
     public bool IsOfStreams => Kind is OrleansKeyKind.Subscription or OrleansKeyKind.OutboxEntry or OrleansKeyKind.Stream;
+
+    /// <summary>True if an active grain or stream has read the key, and would not notice its change.</summary>
+    public bool IsOfGrain => Kind is OrleansKeyKind.State or OrleansKeyKind.Reminder || IsOfStreams;
 
     public static OrleansKey Of(BackupEntry entry) => Of(entry.Key.Span, entry.Value.GetValueOrDefault().Span);
 
@@ -58,28 +64,31 @@ internal readonly record struct OrleansKey(OrleansKeyKind Kind, string Applicati
     public static bool IsIndexMark(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
         value.IsEmpty && Encoding.UTF8.GetString(key).Split('/') is [_, "index", _, "m", ['{', ..], ..];
 
-    /// <summary>A running silo keeps rewriting such a key, even in a new system. So a restore neither counts nor changes it.</summary>
-    public static bool IsOfRunningSilo(ReadOnlySpan<byte> key) => key.IndexOf("/running/{"u8) > 0
-        && Encoding.UTF8.GetString(key).Split('/') is [var application, "running", var tag, { Length: 32 }] && tag == $"{{{application}}}";
+    /// <summary>Silos record their classes when they start. A restore adds such a record, but never replaces a live one.</summary>
+    public static bool DescribesClasses(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => Of(key, value).Kind == OrleansKeyKind.Owned
+        && Encoding.UTF8.GetString(key).Split('/') is [_, "keytypes"] or [_, "global", _, "consumers", ..];
 
-    /// <summary>Silos notice a restore by the version of this key, so that they do not repeat reminder ticks.</summary>
-    public static bool IsTickHorizon(in BackupEntry entry) => entry.Key.Span.EndsWith("/ticks"u8) && Of(entry).Kind == OrleansKeyKind.Owned;
-
-    public static bool IsMembershipTable(in BackupEntry entry) =>
-        entry.Key.Span.EndsWith("}/table"u8) && entry.Key.Span.IndexOf("/clusters/{"u8) > 0 && Of(entry).Kind == OrleansKeyKind.Owned;
+    /// <summary>The key of the claim on a reminder's ticks, which is deleted with its reminder. Null for other keys.</summary>
+    public static byte[]? TicksOf(KeyValueEntry reminder) => Of(reminder.Key.Span, reminder.Value.Span).Kind == OrleansKeyKind.Reminder
+        && Encoding.UTF8.GetString(reminder.Key.Span).Split('/', 4) is [var application, _, _, var rest]
+            ? Encoding.UTF8.GetBytes($"{application}/ticks/{rest}")
+            : null;
 
     /// <summary>The part of a key between its first braces.</summary>
     public static string GrainOf(string key) => key.Split('{', '}') is [_, var grain, _, ..] ? grain : "";
 
     private static OrleansKeyKind KindOf(string[] key, bool isVersion1, bool isJson) => key switch
     {
-        [_, "owners" or "ticks" or "uploads" or "clusters" or "running", ['{', ..], ..] when isVersion1 => OrleansKeyKind.Owned,
-        [_, "global", ['{', ..], "status", _] or [_, "searched" or "ticks" or "keytypes"] when isVersion1 => OrleansKeyKind.Owned,
+        [_, "owners" or "ticks" or "clusters" or "running", ['{', ..], ..] when isVersion1 => OrleansKeyKind.OfProcess,
+        [_, "global", ['{', ..], "status" or "holds", _] or [_, "global", ['{', ..], "settings"] when isVersion1 =>
+            OrleansKeyKind.OfProcess,
+        [_, "searched" or "ticks"] or [_, "state", .., [.., '}'], _, "holder"] when isVersion1 => OrleansKeyKind.OfProcess,
+        [_, "index", "workers", _] or [_, "directory", _, _, ..] when isJson => OrleansKeyKind.OfProcess,
+        [_, "uploads", ['{', ..], ..] or [_, "state", .., [.., '}'], _, _, "open"] when isVersion1 => OrleansKeyKind.Owned,
+        [_, "keytypes"] when isVersion1 => OrleansKeyKind.Owned,
         [_, "index", _, "e" or "m" or "b", .., [.., '}']] when isVersion1 => OrleansKeyKind.Owned,
-        [_, "index", "workers" or "audits", _] when isJson => OrleansKeyKind.Owned,
+        [_, "index", "audits", _] when isJson => OrleansKeyKind.Owned,
         [_, "index", "audits", _, _] when isVersion1 => OrleansKeyKind.Owned,
-        [_, "directory", _, _, ..] when isJson => OrleansKeyKind.Owned,
-        [_, "state", .., [.., '}'], _, "holder"] or [_, "state", .., [.., '}'], _, _, "open"] when isVersion1 => OrleansKeyKind.Owned,
         [_, "state", ['{', ..], _, ..] => OrleansKeyKind.State,
         [_, "reminders", { Length: 8 }, ['{', ..], _, ..] => OrleansKeyKind.Reminder,
         [_, "copied", ['{', ..], _, ..] => OrleansKeyKind.CopyMark,

@@ -11,11 +11,7 @@ namespace MultiDc.Backup;
 /// <param name="Parts">How many parts of the backup are stored, from the first one on.</param>
 /// <param name="Keys">How many keys these have left in the keyspace.</param>
 /// <param name="Expired">How many of their keys were left out.</param>
-internal sealed record RestoreCheckpoint(bool IsCreated, bool IsDone = false, int Parts = 0, long Keys = 0, long Expired = 0)
-{
-    /// <inheritdoc cref="Conflicts.IClientChanges.Position"/>
-    public string? Position { get; init; }
-}
+internal sealed record RestoreCheckpoint(bool IsCreated, bool IsDone = false, int Parts = 0, long Keys = 0, long Expired = 0);
 
 /// <summary>
 /// A file for each keyspace of an unfinished restore. Its checksum also covers the keyspace and the restore, so no other one accepts it.
@@ -26,8 +22,8 @@ internal sealed record RestoreCheckpoint(bool IsCreated, bool IsDone = false, in
 /// <param name="restore">Identifies the backup, and what is restored of it.</param>
 internal sealed class RestoreCheckpoints(BackupWork work, string? folder, string restore)
 {
-    private const int FormatWithoutPosition = 1;
-    private const int Format = 2;
+    // Release 0.6.0 also wrote format 2. Its restores did not close the keyspace, so none of them can be resumed by a checkpoint.
+    private const int Format = 1;
 
     private readonly string restoreHash = HashOf(restore);
     private bool isBroken;
@@ -36,16 +32,12 @@ internal sealed class RestoreCheckpoints(BackupWork work, string? folder, string
     {
         var text = "";
         Try(keyspace, path => text = File.Exists(path) ? File.ReadAllText(path) : "");
-        var words = text.Split(' ');
-        if (Array.ConvertAll(words, NumberOf) is not [var format, var created, var done, var parts, var keys, var expired, .., _])
+        if (Array.ConvertAll(text.Split(' '), NumberOf) is not [Format, var created, var done, var parts, var keys, var expired, _])
         {
             return null;
         }
 
-        var read = new RestoreCheckpoint(created == 1, done == 1, int.CreateSaturating(parts), keys, expired)
-        {
-            Position = format == Format ? words[^2] : null,
-        };
+        var read = new RestoreCheckpoint(created == 1, done == 1, int.CreateSaturating(parts), keys, expired);
         return text == TextOf(keyspace, read) ? read : null;
 
         static long NumberOf(string word) => long.TryParse(word, NumberStyles.None, CultureInfo.InvariantCulture, out var one) ? one : 0;
@@ -76,8 +68,7 @@ internal sealed class RestoreCheckpoints(BackupWork work, string? folder, string
 
     private string TextOf(KeyspaceDescriptor keyspace, RestoreCheckpoint one)
     {
-        var progress = $"{(one.IsCreated ? 1 : 0)} {(one.IsDone ? 1 : 0)} {one.Parts} {one.Keys} {one.Expired}";
-        var fields = one.Position is null ? $"{FormatWithoutPosition} {progress}" : $"{Format} {progress} {one.Position}";
+        var fields = $"{Format} {(one.IsCreated ? 1 : 0)} {(one.IsDone ? 1 : 0)} {one.Parts} {one.Keys} {one.Expired}";
         return $"{fields} {HashOf($"{NameOf(keyspace)} {restoreHash} {fields}")}\n";
     }
 

@@ -1,9 +1,9 @@
-using MultiDc.Backup.Conflicts;
+using MultiDc.Backup.Exclusion;
 using MultiDc.Ring;
 
 namespace MultiDc.Backup;
 
-/// <summary>Checks a backup, and restores its keyspaces one after the other, then its users.</summary>
+/// <summary>Checks a backup, closes its keyspaces, restores and opens one after the other, and then adds its users.</summary>
 internal sealed class RestoreRun
 {
     private readonly BackupWork work;
@@ -15,6 +15,10 @@ internal sealed class RestoreRun
     private readonly Reporter progress;
     private readonly List<KeyspaceDescriptor> done = [];
     private readonly HashSet<string> warnings = [];
+    private readonly ClosedKeyspaces closed;
+
+    // By the keyspace's name in the backup.
+    private readonly Dictionary<string, HashSet<string>> applications = [];
 
     public RestoreRun(
         BackupWork work, BackupManifest manifest, RestoreOptions options, IReadOnlyList<(KeyspaceBackup Keyspace, string NewName)> chosen)
@@ -23,12 +27,26 @@ internal sealed class RestoreRun
         var contents = chosen.SelectMany(static one => one.Keyspace.Parts.Select(static part => part.Sha256).Prepend(one.NewName));
         checkpoints = new(work, options.CheckpointFolder, $"{manifest.Id} {options.AllowLowerRevisions} {string.Join(' ', contents)}");
         restore = new(work, options, checkpoints);
+        closed = new(work);
     }
 
     /// <exception cref="BackupException">A keyspace is not restored. Those before it are.</exception>
     public async Task<IReadOnlyList<RestoredKeyspace>> RunAsync(CancellationToken cancellationToken)
     {
-        await using var clients = new ClientChanges(work);
+        await using var holds = new GrainHolds(work);
+        try
+        {
+            return await RestoreAllAsync(holds, cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            await closed.OpenUnchangedAsync().ConfigureAwait(false);
+        }
+    }
+
+    private async Task<IReadOnlyList<RestoredKeyspace>> RestoreAllAsync(GrainHolds holds, CancellationToken cancellationToken)
+    {
+        await closed.RequireCurrentSilosAsync(cancellationToken).ConfigureAwait(false);
         var unwritten = new List<KeyspaceBackup>();
         var membership = new MembershipRestore(restore, progress);
         var ofMembership = new HashSet<string>();
@@ -42,13 +60,12 @@ internal sealed class RestoreRun
 
             var found = await restore.FindAsync(newName, cancellationToken).ConfigureAwait(false);
             unwritten.Add(keyspace with { Parts = [.. keyspace.Parts.Skip(found?.Checkpoint?.Parts ?? 0)] });
-            if (found is not null and not { Checkpoint.IsDone: true })
-            {
-                await clients.FollowAsync(found.Keyspace, FindEarlierPosition(found), cancellationToken).ConfigureAwait(false);
-            }
+            applications[keyspace.Settings.Name] = [];
         }
 
-        BackupCheck.Require(work.Folder, manifest.Id, unwritten, progress, cancellationToken, WarnOfContents);
+        BackupCheck.Require(work.Folder, manifest.Id, unwritten, progress, cancellationToken, NoteContents);
+        var existing = await CloseAsync([.. chosen.Where(one => !ofMembership.Contains(one.NewName))], holds, cancellationToken)
+            .ConfigureAwait(false);
 
         // Nobody knows up to which moment salvaged stores have all writes.
         progress.Notice($"Restoring backup {manifest.Id}"
@@ -64,8 +81,7 @@ internal sealed class RestoreRun
                 continue;
             }
 
-            // Others may have created it or written to it since the first look, because a backup takes long to read.
-            var found = await restore.FindAsync(chosen[i].NewName, cancellationToken).ConfigureAwait(false);
+            var found = existing.GetValueOrDefault(chosen[i].NewName);
             isNewSystem &= found is not { Checkpoint: null };
             if (found is { Checkpoint.IsDone: true })
             {
@@ -74,50 +90,81 @@ internal sealed class RestoreRun
                 continue;
             }
 
-            restored.Add(await RestoreAsync(chosen[i].Keyspace, chosen[i].NewName, found, clients, DescribeRest(i), cancellationToken)
+            restored.Add(await RestoreAsync(chosen[i].Keyspace, chosen[i].NewName, found, holds, DescribeRest(i), cancellationToken)
                 .ConfigureAwait(false));
             options.OnRestored?.Invoke(restored[^1]);
         }
 
         await new BackupRights(work).RestoreIfNewAsync(manifest, isNewSystem, cancellationToken).ConfigureAwait(false);
         done.ForEach(keyspace => checkpoints.Save(keyspace, null));
-        var mixed = restored.Where(static one => one.Kept > 0).ToArray();
-        return mixed.Length == 0 ? restored : throw new BackupException(BackupError.Rejected, DescribeKept(mixed));
+        return restored;
     }
 
-    private void WarnOfContents(KeyspaceBackup keyspace, IEnumerable<BackupEntry> entries)
+    // Returns the keyspaces that exist. All are closed before the first write, so that a refusal changes nothing.
+    private async Task<Dictionary<string, ExistingKeyspace>> CloseAsync(
+        (KeyspaceBackup Keyspace, string NewName)[] targets, GrainHolds holds, CancellationToken cancellationToken)
     {
+        // Others may have created a keyspace or written to it since the first look, because a backup takes long to read.
+        var existing = new Dictionary<string, ExistingKeyspace>();
+        var unfinished = new List<(KeyspaceDescriptor Keyspace, HashSet<string> Applications)>();
+        foreach (var (backup, name) in targets)
+        {
+            if (await restore.FindAsync(name, cancellationToken).ConfigureAwait(false) is not { } found)
+            {
+                continue;
+            }
+
+            existing[name] = found;
+            if (found is not { Checkpoint.IsDone: true })
+            {
+                var live = options.Overwrite && found.HasKeys
+                    ? await LiveApplications.FindAsync(work, found.Keyspace, cancellationToken).ConfigureAwait(false)
+                    : [];
+                unfinished.Add((found.Keyspace, [.. live, .. applications[backup.Settings.Name]]));
+            }
+        }
+
+        // Grains stop first, so that their calls wait instead of failing. The second look finds silos that have started meanwhile.
+        await HoldAsync().ConfigureAwait(false);
+        foreach (var (keyspace, _) in unfinished)
+        {
+            await closed.CloseAsync(keyspace, cancellationToken).ConfigureAwait(false);
+        }
+
+        await HoldAsync().ConfigureAwait(false);
+        foreach (var (keyspace, _) in unfinished)
+        {
+            existing[keyspace.Name] = await restore.ExamineAsync(keyspace, keyspace.IsRestoring, cancellationToken).ConfigureAwait(false);
+        }
+
+        return existing;
+
+        async Task HoldAsync()
+        {
+            foreach (var (keyspace, names) in unfinished)
+            {
+                foreach (var application in names)
+                {
+                    await holds.HoldAsync(keyspace, application, HeldGrains.All, staysOpen: false, cancellationToken).ConfigureAwait(false);
+                }
+            }
+        }
+    }
+
+    private void NoteContents(KeyspaceBackup keyspace, IEnumerable<BackupEntry> entries)
+    {
+        applications[keyspace.Settings.Name].UnionWith(
+            entries.Select(OrleansKey.Of).Where(static key => key.IsOfGrain).Select(static key => key.Application)
+                .Where(LiveApplications.IsName));
         if (StreamEntries.FindWarning(manifest, keyspace) is { } warning && entries.Any(static entry => StreamEntries.Contains(entry))
             && warnings.Add(warning))
         {
             progress.Notice(warning);
         }
-
-        var undeclared = MembershipRestore.DescribeUndeclared(keyspace);
-        if (entries.Any(static entry => OrleansKey.IsMembershipTable(entry)) && warnings.Add(undeclared))
-        {
-            progress.Notice(undeclared);
-        }
-    }
-
-    // A resumed restore must also respect the deletes since its first run.
-    private string? FindEarlierPosition(ExistingKeyspace found)
-    {
-        if (options.Overwrite || !found.HasKeys)
-        {
-            return null;
-        }
-
-        if (found.Checkpoint?.Position is null)
-        {
-            ClientChanges.ReportGap(work, found.Keyspace, "its checkpoint does not cover the time of the interruption");
-        }
-
-        return found.Checkpoint?.Position;
     }
 
     private async Task<ExistingKeyspace> RaiseRevisionsAsync(
-        KeyspaceBackup backup, ExistingKeyspace into, CancellationToken cancellationToken)
+        KeyspaceBackup backup, ExistingKeyspace into, bool hasRunningSilos, CancellationToken cancellationToken)
     {
         var keyspace = into.Keyspace;
         var revisions = new RestoredRevisions(work);
@@ -126,52 +173,68 @@ internal sealed class RestoreRun
             return into;
         }
 
-        if (!options.Overwrite)
+        // Unlike a reset, new shards keep the leases and the other keys of running processes.
+        if ((!options.Overwrite || hasRunningSilos)
+            && await revisions.TryReplaceShardsAsync(backup, keyspace, cancellationToken).ConfigureAwait(false))
         {
-            if (await revisions.TryReplaceShardsAsync(backup, keyspace, cancellationToken).ConfigureAwait(false))
-            {
-                var moved = await restore.WaitForNewAsync(keyspace.Name, keyspace, cancellationToken).ConfigureAwait(false);
-                return into with { Keyspace = moved };
-            }
-
-            // Comparing the revisions can take long, and a reset loses all keys.
-            if (await restore.FindAsync(keyspace.Name, cancellationToken).ConfigureAwait(false) is { HasKeys: true })
-            {
-                throw new BackupException(
-                    BackupError.Rejected, $"keyspace {Shown.Quoted(keyspace.Name)} has keys now, so nothing was written to it");
-            }
+            return into with { Keyspace = await restore.WaitForNewAsync(keyspace.Name, keyspace, cancellationToken).ConfigureAwait(false) };
         }
 
-        await revisions.ResetAsync(backup, keyspace, cancellationToken).ConfigureAwait(false);
+        if (hasRunningSilos)
+        {
+            throw new BackupException(
+                BackupError.Rejected,
+                $"keyspace {Shown.Quoted(keyspace.Name)} has smaller revisions than the backup, and the silos refuse to give it new "
+                    + "shards. Replacing it would take the leases of a running application, so nothing was written to it. Stop that "
+                    + $"application, or give {work.Words.AllowLowerRevisions}");
+        }
+
+        await revisions.ResetAsync(backup, keyspace, closed, cancellationToken).ConfigureAwait(false);
         return await restore.FindNewAsync(keyspace.Name, keyspace, cancellationToken).ConfigureAwait(false);
     }
 
-    private async Task<RestoredKeyspace> RestoreAsync(
-        KeyspaceBackup backup, string name, ExistingKeyspace? found, ClientChanges clients, string rest,
-        CancellationToken cancellationToken)
+    private async Task<ExistingKeyspace> CreateAsync(KeyspaceBackup backup, string name, CancellationToken cancellationToken)
     {
-        var into = found ?? await restore.CreateAsync(backup, name, cancellationToken).ConfigureAwait(false);
+        var created = await restore.CreateAsync(backup, name, closed.Id, cancellationToken).ConfigureAwait(false);
+        if (created.Keyspace.Restore == closed.Id)
+        {
+            return created;
+        }
+
+        // Somebody else has just created it.
+        await closed.CloseAsync(created.Keyspace, cancellationToken).ConfigureAwait(false);
+        return await restore.ExamineAsync(created.Keyspace, wasClosed: false, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task<RestoredKeyspace> RestoreAsync(
+        KeyspaceBackup backup, string name, ExistingKeyspace? found, GrainHolds holds, string rest, CancellationToken cancellationToken)
+    {
+        var into = found ?? await CreateAsync(backup, name, cancellationToken).ConfigureAwait(false);
 
         // If the restore goes on, its first run has seen to the revisions.
         if (!options.AllowLowerRevisions && (options.Overwrite || !into.HasKeys))
         {
-            into = await RaiseRevisionsAsync(backup, into, cancellationToken).ConfigureAwait(false);
+            into = await RaiseRevisionsAsync(backup, into, holds.HasAny(name), cancellationToken).ConfigureAwait(false);
         }
 
-        var changes = into.Keyspace.Origin == found?.Keyspace.Origin
-            ? await clients.FollowAsync(into.Keyspace, null, cancellationToken).ConfigureAwait(false)
-            : clients.FollowNew(into.Keyspace);
         var (isCreated, wasUsed) = (found is null or { Checkpoint.IsCreated: true }, found is { Checkpoint: null });
         into = into with { Checkpoint = into.Checkpoint is { } own && !wasUsed ? own with { IsCreated = isCreated } : null };
         try
         {
-            var restored = await restore.RunAsync(backup, into, changes, cancellationToken).ConfigureAwait(false);
+            // An application may have kept running since its keyspace was dropped.
+            foreach (var application in found is null && name == backup.Settings.Name ? applications[name] : [])
+            {
+                await holds.HoldAsync(into.Keyspace, application, HeldGrains.All, staysOpen: false, cancellationToken)
+                    .ConfigureAwait(false);
+            }
+
+            var restored = await restore.RunAsync(backup, into, closed, cancellationToken).ConfigureAwait(false);
             await (isCreated
                 ? restore.LimitAsync(backup, name, cancellationToken)
                 : new RestoredSettings(work.Client, progress).ApplyAsync(backup.Settings, new(into.Keyspace, wasUsed), cancellationToken))
                 .ConfigureAwait(false);
-            checkpoints.Save(into.Keyspace, into.Checkpoint is null ? null : FinalCheckpoint(restored));
-            await clients.StopFollowingAsync(into.Keyspace).ConfigureAwait(false);
+            await closed.OpenAsync(into.Keyspace, cancellationToken).ConfigureAwait(false);
+            checkpoints.Save(into.Keyspace, into.Checkpoint is null ? null : new(isCreated, IsDone: true, backup.Parts.Count));
             done.Add(into.Keyspace);
             return restored;
         }
@@ -185,21 +248,16 @@ internal sealed class RestoreRun
             throw new BackupException(error, Describe(exception.Message, error == BackupError.Rejected), exception);
         }
 
-        // If a later keyspace is interrupted, the next run compares this one again, and reports its kept keys.
-        RestoreCheckpoint FinalCheckpoint(RestoredKeyspace restored) =>
-            restored.Kept > 0 ? new(isCreated) { Position = changes.Position } : new(isCreated, IsDone: true, backup.Parts.Count);
-
         string Describe(string cause, bool isRefused) =>
-            $"keyspace {Shown.Quoted(name)} is not restored: {cause}. What was written stays. To continue, "
+            $"keyspace {Shown.Quoted(name)} is not restored: {cause}. {DescribeState()}. To continue, "
             + (!isRefused && !options.Overwrite && checkpoints.Read(into.Keyspace) is not null
                 ? $"rerun the {work.Words.Call}. If there is a newer backup by then, add {work.Words.BackupId} {manifest.Id}"
                 : rest + (isCreated && backup.HasLimits ? ". Then set the limits of sizes with 'multidc keyspace alter'" : ""));
-    }
 
-    private string DescribeKept(RestoredKeyspace[] mixed) =>
-        $"somebody else has written key {mixed[0].FirstKept} of keyspace {Shown.Quoted(mixed[0].Name)} since the restore began. "
-        + $"The restore kept what others wrote ({Counted.Of(mixed.Sum(static one => one.Kept), "key")}) and restored everything else. "
-        + $"To discard those writes, stop the applications and {DescribeOverwrite(mixed.Select(static one => one.NameInBackup))}";
+        string DescribeState() => closed.StaysClosed(name)
+            ? $"It stays closed to clients, unless you give the restore up with 'multidc keyspace alter {name} --end-restore'"
+            : "It is unchanged";
+    }
 
     private string DescribeRest(int from) => DescribeOverwrite(chosen.Skip(from).Select(static one => one.Keyspace.Settings.Name));
 

@@ -1,3 +1,4 @@
+using MultiDc.Backup.Exclusion;
 using MultiDc.Client;
 using MultiDc.Grains;
 using MultiDc.Ring;
@@ -35,6 +36,7 @@ internal sealed class RestoredRevisions(BackupWork work)
             return false;
         }
 
+        RestorePass.Show(keyspace.Name, RestorePass.Look);
         if (keyspace.HasRegisters)
         {
             return !await AreRegistersAheadAsync(backup, keyspace, cancellationToken).ConfigureAwait(false);
@@ -46,7 +48,7 @@ internal sealed class RestoredRevisions(BackupWork work)
         return !AreEnough(backup, keyspace, present);
     }
 
-    /// <summary>Moves the keyspace to new shards, as a split does. Unlike a reset, this keeps the writes that arrive meanwhile.</summary>
+    /// <summary>Moves the keyspace to new shards, as a split does. Unlike a reset, this keeps its keys and leases.</summary>
     /// <returns>False if the silos refuse, or if the keyspace has registers.</returns>
     /// <exception cref="BackupException">The keyspace does not answer, or somebody has cancelled the move.</exception>
     public async Task<bool> TryReplaceShardsAsync(KeyspaceBackup backup, KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
@@ -83,12 +85,18 @@ internal sealed class RestoredRevisions(BackupWork work)
 
     /// <summary>Drops the keyspace, and creates an empty one in its place.</summary>
     /// <exception cref="BackupException">It cannot be reset.</exception>
-    public async Task ResetAsync(KeyspaceBackup backup, KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
+    public async Task ResetAsync(
+        KeyspaceBackup backup, KeyspaceDescriptor keyspace, ClosedKeyspaces closed, CancellationToken cancellationToken)
     {
         var reset = await new GrainRequest<IKeyspaceResetGrain, WriteResult>(
                 work.Client.Links?.Local ?? default, grain => grain.ResetKeyspaceAsync(keyspace.Name, backup.LastRevision),
                 static result => result is Applied ? null : result, static failure => failure)
             .SendAsync(work.Client.Links, work.Timeout, cancellationToken).ConfigureAwait(false);
+        if (reset is not Rejected)
+        {
+            closed.NoteChanged(keyspace.Name);
+        }
+
         if (reset is not Applied)
         {
             throw new BackupException(
@@ -100,7 +108,7 @@ internal sealed class RestoredRevisions(BackupWork work)
 
         work.Progress.Notice(
             $"{keyspace.Name}: its revisions were smaller than the backup's. So it was dropped, and created again with its settings. "
-            + "Whatever clients wrote before that is only in the dropped keyspace; see 'multidc keyspace dropped'");
+            + "Its former keys are only in the dropped keyspace; see 'multidc keyspace dropped'");
     }
 
     // Each register has revisions of its own, which a deletion keeps.

@@ -26,13 +26,23 @@ internal static class ChainSteps
     }
 
     /// <summary>Restores a keyspace under a new name, with today's command line.</summary>
-    public static async Task RestoreAsync(ThreeDatacenters system, string keyspace, DateTimeOffset point, string newName)
+    public static async Task RestoreAsync(ThreeDatacenters system, string keyspace, DateTimeOffset point, string newName) =>
+        (await TryRestoreAsync(system, keyspace, point, newName)).EnsureSuccess();
+
+    /// <summary>A silo of the previous release would serve clients from the half-restored keyspace.</summary>
+    public static async Task RequireRefusedRestoreAsync(ThreeDatacenters system, string keyspace, DateTimeOffset point)
+    {
+        var refused = await TryRestoreAsync(system, keyspace, point, "mixed");
+        Assert.Equal(3, refused.ExitCode);
+        Assert.Contains($"runs release {SiloProtocol.MinimumRelease}", refused.Error, StringComparison.Ordinal);
+    }
+
+    private static Task<ProcessResult> TryRestoreAsync(ThreeDatacenters system, string keyspace, DateTimeOffset point, string newName)
     {
         var at = point.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
-        var restored = await system.RunAsync(
+        return system.RunAsync(
             Release.Today, "dc2", "backup", "restore", system.BackupFolder, "--key-file", system.BackupKeyFile, "--at", at,
             "--keyspace", keyspace, "--as", newName, "--work-folder", Directory.CreateDirectory(system.File(newName)).FullName);
-        restored.EnsureSuccess();
     }
 
     // src/MultiDc.Backup/LAYOUT.md describes these names.

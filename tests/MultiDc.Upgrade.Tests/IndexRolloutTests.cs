@@ -14,6 +14,7 @@ public sealed class IndexRolloutTests : IAsyncLifetime
     private const int Orders = 3000;
 
     private readonly ThreeDatacenters system = new();
+    private readonly List<RunningProcess> indexed = [];
 
     [EarlierReleaseFact]
     public async Task An_index_is_built_under_load_while_a_datacenter_is_killed_and_stays_exact_through_a_split_and_restores()
@@ -25,8 +26,7 @@ public sealed class IndexRolloutTests : IAsyncLifetime
         await ExecuteAsync(old, $"load {Orders}");
 
         // One silo reads from each kind of store.
-        await using var first = Start(Release.Today, "dc2", "indexed");
-        await using var second = Start(Release.Today, "dc3", "indexed");
+        var (first, second) = (StartIndexed("dc2"), StartIndexed("dc3"));
         var client = await system.ClientAsync("dc2");
         await Until.SeenAsync(() => client.Keyspace("default").CountAsync("shop/index/workers/"), static workers => workers > 0);
         await system.KillAsync("dc1");
@@ -46,7 +46,7 @@ public sealed class IndexRolloutTests : IAsyncLifetime
         var byTotal = (await client.Keyspace("default").ScanAsync("shop/index/by-total.1.").FirstAsync()).KeyText().Split('/')[2];
         await client.DeleteRangeAsync("default", KeyInterval.OfPrefix($"shop/index/{byTotal}/e/00"));
         Assert.Equal("", await ExecuteAsync(second, "find ada"));
-        await RunAsync("backup", "restore", backup, "--keyspace", "default", "--missing-only", "--prefix", "shop/");
+        await RestoreAsync("--missing-only", "--prefix", "shop/");
         Assert.Equal("1", await ExecuteAsync(second, "find ada"));
         await RequireExactAsync();
 
@@ -60,11 +60,20 @@ public sealed class IndexRolloutTests : IAsyncLifetime
         Assert.Equal("1", await ExecuteAsync(second, "find bob"));
         await RequireExactAsync();
 
-        await RunAsync("backup", "restore", backup, "--keyspace", "default", "--overwrite");
+        await RestoreAsync("--overwrite");
         Assert.Equal("1", await ExecuteAsync(second, "find ada"));
         await RequireExactAsync();
         await TwoPrograms.FinishAsync(old, first, second);
         await system.DeleteAsync();
+
+        // Their grains are not global, so a restore refuses to run beside them.
+        async Task RestoreAsync(params string[] options)
+        {
+            await TwoPrograms.FinishAsync(first, second);
+            await RunAsync(["backup", "restore", backup, "--keyspace", "default", .. options]);
+            (first, second) = (StartIndexed("dc2"), StartIndexed("dc3"));
+            await ExecuteAsync(second, "wait");
+        }
 
         async Task RequireExactAsync()
         {
@@ -75,7 +84,15 @@ public sealed class IndexRolloutTests : IAsyncLifetime
 
     public Task InitializeAsync() => Task.CompletedTask;
 
-    public async Task DisposeAsync() => await system.DisposeAsync();
+    public async Task DisposeAsync()
+    {
+        foreach (var silo in indexed)
+        {
+            await silo.DisposeAsync();
+        }
+
+        await system.DisposeAsync();
+    }
 
     private static async Task RequireWritesAsync(params RunningProcess[] silos)
     {
@@ -87,6 +104,12 @@ public sealed class IndexRolloutTests : IAsyncLifetime
     }
 
     private async Task RunAsync(params string[] command) => (await system.RunAsync(Release.Today, "dc2", command)).EnsureSuccess();
+
+    private RunningProcess StartIndexed(string datacenter)
+    {
+        indexed.Add(Start(Release.Today, datacenter, "indexed"));
+        return indexed[^1];
+    }
 
     private RunningProcess Start(Release release, string datacenter, string version) =>
         release.Program("orders", system.ClientConfigurationOf(datacenter), $"{LoopbackPorts.Find(1)[0]}", version).Start();

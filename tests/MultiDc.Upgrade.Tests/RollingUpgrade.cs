@@ -64,7 +64,7 @@ internal sealed class RollingUpgrade(ThreeDatacenters system, TwoPrograms progra
         await AdvanceAsync(previous);
         await bank.WorkAsync();
         await FollowerCommitSteps.RequireInUseAsync(system, Today);
-        await RequireRestoredAsync(before, "mixed");
+        await ChainSteps.RequireRefusedRestoreAsync(system, Shop, before.At);
         var during = await NextPointAsync();
 
         await programs.ReplaceAsync("dc1", Today);

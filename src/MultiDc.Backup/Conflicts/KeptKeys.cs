@@ -11,7 +11,6 @@ internal sealed class KeptKeys(SystemWork work, KeyspaceDescriptor keyspace, ICl
     private long deletedByClients;
     private long doubtful;
     private long refusedPuts;
-    private long refusedDeletes;
 
     public long Count => named.Count;
 
@@ -24,11 +23,6 @@ internal sealed class KeptKeys(SystemWork work, KeyspaceDescriptor keyspace, ICl
 
     /// <summary>How many puts of the restore were refused or undone.</summary>
     public long RefusedPuts => Interlocked.Read(ref refusedPuts);
-
-    public long RefusedDeletes => Interlocked.Read(ref refusedDeletes);
-
-    /// <summary>The first key, quoted for a message.</summary>
-    public string? First => named.First;
 
     public void AddWritten(ReadOnlyMemory<byte> key) => named.Add(key, "was written during the restore, and is left unchanged");
 
@@ -43,8 +37,6 @@ internal sealed class KeptKeys(SystemWork work, KeyspaceDescriptor keyspace, ICl
         Interlocked.Increment(ref doubtful);
         named.Add(key, "was deleted during the restore, which may have brought it back. Check its value");
     }
-
-    public Task<bool> MayOverwriteAsync(BulkRow[] rows, CancellationToken cancellationToken) => Task.FromResult(false);
 
     public async Task<BulkRow[]> SelectRetriesAsync(BulkRow[] rows, ShardId shard, CancellationToken cancellationToken)
     {
@@ -62,16 +54,11 @@ internal sealed class KeptKeys(SystemWork work, KeyspaceDescriptor keyspace, ICl
             {
                 await CompareAsync(row, entry, shard, cancellationToken).ConfigureAwait(false);
             }
-            else if (row.Present == default)
+            else
             {
                 // The key existed when the row was refused, so a client has just deleted it.
                 Interlocked.Increment(ref refusedPuts);
                 AddDeleted(row.Operation.Key);
-            }
-            else if (row.Operation is not DeleteOperation)
-            {
-                // The key may have expired. If a client has deleted it instead, ConfirmAsync finds that out.
-                retries.Add(row with { Present = default });
             }
         }
 
@@ -101,7 +88,7 @@ internal sealed class KeptKeys(SystemWork work, KeyspaceDescriptor keyspace, ICl
     {
         if (!RestoreWrites.IsResultOf(row.Operation, entry))
         {
-            Interlocked.Increment(ref row.Operation is DeleteOperation ? ref refusedDeletes : ref refusedPuts);
+            Interlocked.Increment(ref refusedPuts);
             AddWritten(entry.Key);
             return;
         }

@@ -13,20 +13,16 @@ internal sealed class NamedKeys(SystemWork work, KeyspaceDescriptor keyspace)
 
     public long Count => Interlocked.Read(ref count);
 
-    /// <summary>The first key, quoted for a message.</summary>
-    public string? First { get; private set; }
-
     public void Add(ReadOnlyMemory<byte> key, string outcome)
     {
         lock (named)
         {
-            // A restore can visit a key twice, such as in a keyspace with a quota.
+            // A restore can visit a key twice, when it repeats a batch.
             if (named.Count < MaxNamed && !named.Add(Convert.ToHexString(key.Span)))
             {
                 return;
             }
 
-            First ??= Shown.Quoted(key.Span);
             var number = Interlocked.Increment(ref count);
             if (number <= MaxNamed)
             {

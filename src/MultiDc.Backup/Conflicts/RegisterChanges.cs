@@ -9,13 +9,8 @@ namespace MultiDc.Backup.Conflicts;
 /// </summary>
 internal sealed class RegisterChanges(KeyspaceDescriptor keyspace) : IClientChanges
 {
-    // The position if no register was written before the restore began.
-    private const string Unused = "unused";
-
     // By the hash of each key that was ever written. Keys would need much more memory.
     private readonly Dictionary<ulong, ulong> atStart = [];
-
-    public string? Position => atStart.Count == 0 ? Unused : null;
 
     /// <summary>Reads the revisions of the keys that the restore may write or delete.</summary>
     public async Task BeginAsync(SystemWork work, IAsyncEnumerable<ReadOnlyMemory<byte>[]> pages, CancellationToken cancellationToken)
@@ -31,9 +26,8 @@ internal sealed class RegisterChanges(KeyspaceDescriptor keyspace) : IClientChan
         }
     }
 
-    public bool IsNew(KeyValueEntry entry) => entry.ModifyRevision.Value > RevisionAtStart(entry.Key);
-
-    public bool WasDeleted(ReadOnlyMemory<byte> key, KeyValueEntry? present) => present?.CreateRevision.Value > RevisionAtStart(key) + 1;
+    // Only the revision of the restore's own write tells.
+    public bool WasDeleted(ReadOnlyMemory<byte> key) => false;
 
     public Task<BulkRow[]> FindRevivedAsync(BulkRow[] rows, ShardId shard, Revision revision, CancellationToken cancellationToken) =>
         Task.FromResult(Array.FindAll(rows, row => row.Present == default && revision.Value > RevisionAtStart(row.Operation.Key) + 1));

@@ -22,42 +22,29 @@ internal sealed class ShardChanges(SystemWork work, KeyspaceDescriptor keyspace,
     private TaskCompletionSource advanced = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task watching = Task.CompletedTask;
     private WatchToken? reached;
-    private WatchToken? beforeDeletes;
     private long rememberedBytes;
     private bool hasGap;
 
-    public string? Position => Volatile.Read(ref beforeDeletes)?.ToString();
-
-    /// <summary>Starts the watch at the first revision of a new keyspace.</summary>
-    public void BeginAtCreation() => Start(WatchToken.OfAllShards(keyspace.Group, new Revision[keyspace.ShardCount]));
-
     /// <summary>Starts the watch, and waits until it knows all deletes so far.</summary>
     /// <param name="keys">At least one key of each shard that the restore may write. The user may have no access to other keys.</param>
-    /// <param name="earlier">The position of an earlier run. Null: the restore begins now.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public async Task BeginAsync(IEnumerable<ReadOnlyMemory<byte>> keys, WatchToken? earlier, CancellationToken cancellationToken)
+    public async Task BeginAsync(IEnumerable<ReadOnlyMemory<byte>> keys, CancellationToken cancellationToken)
     {
         // A watch can start at a replica that lags, so only reads tell which deletes were acknowledged before the restore.
         var oneOfEach = keys.DistinctBy(key => keyspace.ShardOf(key.Span).Number).Take(keyspace.ShardCount).ToArray();
         var reads = await new RegisterScan(work, keyspace).ReadAsync(oneOfEach, cancellationToken).ToArrayAsync(cancellationToken)
             .ConfigureAwait(false);
         var current = oneOfEach.Zip(reads, (key, read) => (Shard: keyspace.ShardOf(key.Span), read.Revision)).ToArray();
-        if (earlier is null)
+        Array.ForEach(current, one => atStart[one.Shard.Number] = one.Revision.Value);
+        watching = Task.Run(() => WatchAsync(WatchStart.Now), CancellationToken.None);
+        foreach (var (shard, _) in current)
         {
-            Array.ForEach(current, one => atStart[one.Shard.Number] = one.Revision.Value);
-        }
-
-        Start(earlier);
-        foreach (var (shard, revision) in current)
-        {
-            // A new watch only needs to have begun.
-            await ReachAsync(shard, earlier is null ? default : revision, cancellationToken).ConfigureAwait(false);
+            // The watch only needs to have begun.
+            await ReachAsync(shard, default, cancellationToken).ConfigureAwait(false);
         }
     }
 
-    public bool IsNew(KeyValueEntry entry) => IsAfterStart(entry.Key, entry.ModifyRevision);
-
-    public bool WasDeleted(ReadOnlyMemory<byte> key, KeyValueEntry? present)
+    public bool WasDeleted(ReadOnlyMemory<byte> key)
     {
         lock (gate)
         {
@@ -68,31 +55,10 @@ internal sealed class ShardChanges(SystemWork work, KeyspaceDescriptor keyspace,
     public async Task<BulkRow[]> FindRevivedAsync(BulkRow[] rows, ShardId shard, Revision revision, CancellationToken cancellationToken)
     {
         await ReachAsync(shard, revision, cancellationToken).ConfigureAwait(false);
-        var revived = new List<BulkRow>();
         lock (gate)
         {
-            foreach (var row in rows)
-            {
-                var key = row.Operation.Key;
-                if (!deleted.TryGetValue(key, out var deletedAt))
-                {
-                    continue;
-                }
-
-                if (row.Operation is DeleteOperation)
-                {
-                    // The restore's own deletes must not fill the memory.
-                    deleted.Remove(key);
-                    rememberedBytes -= key.Length + KeyOverheadBytes;
-                }
-                else if (deletedAt.Value < revision.Value)
-                {
-                    revived.Add(row);
-                }
-            }
+            return Array.FindAll(rows, row => deleted.TryGetValue(row.Operation.Key, out var at) && at.Value < revision.Value);
         }
-
-        return [.. revived];
     }
 
     public async ValueTask DisposeAsync()
@@ -110,16 +76,6 @@ internal sealed class ShardChanges(SystemWork work, KeyspaceDescriptor keyspace,
         : token.Shards.Any(number => token.RevisionOf(number)!.Value.Value >= revision.Value);
 
     private bool IsAfterStart(ReadOnlyMemory<byte> key, Revision revision) => revision.Value > atStart[keyspace.ShardOf(key.Span).Number];
-
-    private bool HasPassedStart(WatchToken token) =>
-        token.Shards.All(number => token.Keyspace != keyspace.Group || token.RevisionOf(number)!.Value.Value >= atStart[number]);
-
-    private void Start(WatchToken? after)
-    {
-        reached = after;
-        beforeDeletes = after;
-        watching = Task.Run(() => WatchAsync(after is null ? WatchStart.Now : WatchStart.After(after)), CancellationToken.None);
-    }
 
     private async Task ReachAsync(ShardId shard, Revision revision, CancellationToken cancellationToken)
     {
@@ -182,19 +138,13 @@ internal sealed class ShardChanges(SystemWork work, KeyspaceDescriptor keyspace,
             // Locks come and go, and are never restored.
             foreach (var change in batch.Events)
             {
-                if (change.Entry is null && IsAfterStart(change.Key, batch.Revision) && !HeldLocks.IsPlace(change.Key.Span)
-                    && !OrleansKey.IsOfRunningSilo(change.Key.Span))
+                if (change.Entry is null && IsAfterStart(change.Key, batch.Revision) && !HeldLocks.IsPlace(change.Key.Span))
                 {
                     RememberDelete(change.Key, batch.Revision);
                 }
             }
 
             reached = batch.Token;
-            if (deleted.Count == 0 && (beforeDeletes is not null || HasPassedStart(batch.Token)))
-            {
-                beforeDeletes = batch.Token;
-            }
-
             advanced.SetResult();
             advanced = new(TaskCreationOptions.RunContinuationsAsynchronously);
         }
@@ -217,7 +167,9 @@ internal sealed class ShardChanges(SystemWork work, KeyspaceDescriptor keyspace,
         if (!hasGap)
         {
             hasGap = true;
-            ClientChanges.ReportGap(work, keyspace, cause);
+            work.Progress.Notice(
+                $"{keyspace.Name}: the restore cannot check for all concurrent deletes, because {cause}. If an application has deleted "
+                + "keys since the restore began, they may be back");
         }
     }
 }

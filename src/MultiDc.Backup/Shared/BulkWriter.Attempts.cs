@@ -123,7 +123,7 @@ internal sealed partial class BulkWriter
                     Rejected { Reason: RejectionReason.PreconditionFailed } failed => failed.Revision,
                     _ => null,
                 };
-                if (conflictAt is not null && !await MayWriteAgainAsync(rows, conflicts).ConfigureAwait(false))
+                if (conflictAt is not null && Conflicts is not null)
                 {
                     return new Rejected(RejectionReason.PreconditionFailed, "a key has changed");
                 }
@@ -183,18 +183,6 @@ internal sealed partial class BulkWriter
         }
     }
 
-    private async Task<bool> MayWriteAgainAsync(BulkRow[] rows, int earlierConflicts)
-    {
-        if (Conflicts is null)
-        {
-            return true;
-        }
-
-        // A batch without a condition could overwrite a change that has not been reported, so its rows are written one by one instead.
-        return await Conflicts.MayOverwriteAsync(rows, cancellationToken).ConfigureAwait(false)
-            && (rows.Length == 1 || earlierConflicts + 1 < MaxConflicts);
-    }
-
     private WriteOperation RequestFor(BulkRow[] rows, Revision seen, int conflicts)
     {
         if (conflicts >= MaxConflicts)
@@ -207,7 +195,7 @@ internal sealed partial class BulkWriter
             return BulkRow.RequestOf(rows, [Compare.ModifyRevision(rows[0].Operation.Key, CompareRelation.Equal, seen)]);
         }
 
-        return Conflicts is null ? BulkRow.Fenced(rows, seen, conflicts) : BulkRow.IfNotWrittenSince(rows, seen);
+        return BulkRow.Fenced(rows, seen, conflicts);
     }
 
     private async Task<WriteResult> AttemptAsync(Batch batch, WriteOperation request, Shard shard, IMultiDcClient through)

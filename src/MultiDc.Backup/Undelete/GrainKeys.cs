@@ -77,6 +77,19 @@ internal sealed class GrainKeys(BackupWork work, string keyspace)
         }
     }
 
+    /// <exception cref="BackupException">The write has failed, or its outcome is unknown.</exception>
+    public async Task DeleteAsync(byte[] key, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await live.BatchAsync([new DeleteOperation(key)], cancellationToken).ConfigureAwait(false);
+        }
+        catch (MultiDcException failure)
+        {
+            throw Explain(failure);
+        }
+    }
+
     private BackupException Explain(MultiDcException failure) => failure switch
     {
         MultiDcRejectedException refusal => BackupProblem.Of(keyspace, refusal.Reason, refusal.Message),

@@ -1,3 +1,4 @@
+using MultiDc.Backup.Exclusion;
 using MultiDc.Grains;
 
 namespace MultiDc.Backup.Undelete;
@@ -19,8 +20,8 @@ internal sealed record GrainRollbackRequest(string States, string Reminders, str
 internal sealed record GrainRollbackResult(string NameInBackup, string Name, List<byte[]> Written, List<byte[]> Deleted);
 
 /// <summary>
-/// Makes the states, reminders and copy marks of one grain what they are in a backup. Each write requires its key to be as it was read, and
-/// an interrupted rollback can be repeated.
+/// Makes the states, reminders and copy marks of one grain what they are in a backup, while the grain is held. Each write requires its key
+/// to be as it was read, and an interrupted rollback can be repeated.
 /// </summary>
 internal sealed class GrainRollback(BackupWork work, BackupManifest manifest, GrainRollbackRequest request)
 {
@@ -75,7 +76,12 @@ internal sealed class GrainRollback(BackupWork work, BackupManifest manifest, Gr
             throw Refuse($"{request.Grain} has no keys, in the backup or now. Orleans calls a class CartGrain 'cart'");
         }
 
-        await WarnAsync(backup, name, keys, hasState: wanted.Count > 0, cancellationToken).ConfigureAwait(false);
+        await WarnAsync(backup, name, hasState: wanted.Count > 0, cancellationToken).ConfigureAwait(false);
+        await using var holds = new GrainHolds(work);
+        await HoldAsync(holds, name, cancellationToken).ConfigureAwait(false);
+
+        // The grain may have written while it was deactivated.
+        live = await ReadLiveAsync(keys, cancellationToken).ConfigureAwait(false);
         var result = new GrainRollbackResult(backup.Settings.Name, name, [], []);
 
         // No state may name a part that is missing, and no reminder may tick for a state that it does not belong to.
@@ -83,6 +89,10 @@ internal sealed class GrainRollback(BackupWork work, BackupManifest manifest, Gr
         foreach (var entry in stale.Where(static one => !IsPart(one.Key)).Reverse())
         {
             await ChangeAsync(new DeleteOperation(entry.Key), result.Deleted).ConfigureAwait(false);
+            if (!request.IsDryRun && OrleansKey.TicksOf(entry) is { } ticks)
+            {
+                await keys.DeleteAsync(ticks, cancellationToken).ConfigureAwait(false);
+            }
         }
 
         foreach (var entry in wanted.OrderBy(static one => !IsPart(one.Key)))
@@ -98,6 +108,8 @@ internal sealed class GrainRollback(BackupWork work, BackupManifest manifest, Gr
             await ChangeAsync(new DeleteOperation(entry.Key), result.Deleted).ConfigureAwait(false);
         }
 
+        // If the hold has lapsed, the grain may have loaded a part of its former state.
+        await HoldAsync(holds, name, cancellationToken).ConfigureAwait(false);
         return result;
 
         async Task ChangeAsync(WriteOperation operation, List<byte[]> changed)
@@ -106,12 +118,27 @@ internal sealed class GrainRollback(BackupWork work, BackupManifest manifest, Gr
             var isDone = request.IsDryRun ? true : await keys.TryWriteAsync(operation, read, cancellationToken).ConfigureAwait(false);
             if (isDone != true)
             {
-                var cause = isDone is null ? "you may not write it. Get the permission" : "it has just changed. Stop the application";
+                var cause = isDone is null ? "you may not write it. Get the permission" : "it has just changed. Find out what writes it";
                 throw Refuse($"the rollback stopped at {Shown.Quoted(operation.Key.Span)}, because {cause}. Then rerun the command");
             }
 
             changed.Add(operation.Key.ToArray());
         }
+    }
+
+    private async Task HoldAsync(GrainHolds holds, string name, CancellationToken cancellationToken)
+    {
+        if (request.IsDryRun)
+        {
+            return;
+        }
+
+        var keyspaces = await work.Client.ListKeyspacesAsync(cancellationToken).ConfigureAwait(false)
+            ?? throw new BackupException(BackupError.Unavailable, "no datacenter returned its keyspaces");
+        var keyspace = keyspaces.FirstOrDefault(one => one.Name == name) ?? throw Refuse($"there is no keyspace {Shown.Quoted(name)}");
+        var grain = request.Grain;
+        await holds.HoldAsync(keyspace, grain.Application, HeldGrains.Of([grain.Id], []), staysOpen: true, cancellationToken)
+            .ConfigureAwait(false);
     }
 
     private List<BackupEntry> ReadWanted(KeyspaceBackup backup)
@@ -145,18 +172,13 @@ internal sealed class GrainRollback(BackupWork work, BackupManifest manifest, Gr
         return live;
     }
 
-    private async Task WarnAsync(KeyspaceBackup backup, string name, GrainKeys keys, bool hasState, CancellationToken cancellationToken)
+    private async Task WarnAsync(KeyspaceBackup backup, string name, bool hasState, CancellationToken cancellationToken)
     {
         var grain = request.Grain;
         var warnings = new GrainWarnings(work, manifest, backup, name, request.IsDryRun);
         if (!hasState)
         {
             warnings.Add($"{grain} has no keys in the backup, so it starts empty");
-        }
-
-        if (await keys.TryScanAsync($"{grain.Application}/owners/{{{grain.Id}}}", 1, cancellationToken).ConfigureAwait(false) is [_])
-        {
-            warnings.Add($"{grain} may be active. Until it is deactivated, it serves the state that it has in memory");
         }
 
         foreach (var state in MissingKeysRequest.Read(work.Folder, backup, request.States))

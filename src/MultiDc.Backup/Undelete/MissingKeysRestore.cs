@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using MultiDc.Backup.Conflicts;
+using MultiDc.Backup.Exclusion;
 using MultiDc.Client;
 using MultiDc.Ring;
 
@@ -16,6 +17,7 @@ internal sealed class MissingKeysRestore(
     private readonly MissingKeysResult result = new(backup.Settings.Name, keyspace.Name);
     private readonly KeptKeys kept = new(work, keyspace, changes);
     private readonly RegisterScan reader = new(work, keyspace);
+    private readonly ProcessKeys ofProcesses = new(keyspace, backup.Settings);
 
     // A large state sorts before its parts, but is written after them, so that no grain reads an incomplete state.
     private readonly Dictionary<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> largeStates = new(KeyEquality.Instance);
@@ -25,10 +27,16 @@ internal sealed class MissingKeysRestore(
 
     public async Task<MissingKeysResult> RunAsync(CancellationToken cancellationToken)
     {
+        await using var holds = new GrainHolds(work);
+        var affected = await FindAffectedGrainsAsync(cancellationToken).ConfigureAwait(false);
+        await HoldAsync().ConfigureAwait(false);
         await WriteAsync(FindMissingAsync(cancellationToken), cancellationToken).ConfigureAwait(false);
         await WriteAsync(FindCompleteStatesAsync(cancellationToken), cancellationToken).ConfigureAwait(false);
         await WriteAsync(FindDueRemindersAsync(cancellationToken), cancellationToken).ConfigureAwait(false);
         result.Written += await grains.CompleteAsync(cancellationToken).ConfigureAwait(false);
+
+        // If a hold has lapsed, a grain may have loaded its state before that was back.
+        await HoldAsync().ConfigureAwait(false);
         result.Written -= kept.RefusedPuts;
         result.Existing += kept.WrittenByClients;
         result.DeletedMeanwhile = kept.DeletedByClients;
@@ -41,7 +49,46 @@ internal sealed class MissingKeysRestore(
         }
 
         return result;
+
+        async Task HoldAsync()
+        {
+            foreach (var (application, held) in affected)
+            {
+                await holds.HoldAsync(keyspace, application, held, staysOpen: true, cancellationToken).ConfigureAwait(false);
+            }
+        }
     }
+
+    // A key that goes missing after this look stays deleted, so no other grain is affected.
+    private async Task<Dictionary<string, HeldGrains>> FindAffectedGrainsAsync(CancellationToken cancellationToken)
+    {
+        // True if a state is missing. Such a grain may have started empty, and saving that would keep the state from coming back.
+        var affected = new Dictionary<StoredGrain, bool>();
+        foreach (var entries in request.DryRun is null && !keyspace.HasRegisters ? request.Read(work.Folder, backup) : [])
+        {
+            var ofGrains = Array.FindAll(entries, static entry => IsStateOrReminder(entry));
+            var absent = ofGrains is []
+                ? []
+                : await FindAbsentAsync([.. ofGrains.Select(static entry => entry.Key)], cancellationToken).ConfigureAwait(false);
+            foreach (var entry in ofGrains.Where(entry => absent.Contains(entry.Key)))
+            {
+                var grain = StoredGrain.Of(entry);
+                affected[grain] = affected.GetValueOrDefault(grain) || OrleansKey.Of(entry).Kind == OrleansKeyKind.State;
+            }
+        }
+
+        return affected.GroupBy(static one => one.Key.Application).Where(static one => LiveApplications.IsName(one.Key)).ToDictionary(
+            static application => application.Key,
+            static application => HeldGrains.Of(
+                [.. application.Select(static one => one.Key.Id)],
+                application.Where(static one => one.Value).Select(static one => one.Key.Id)));
+
+        static bool IsStateOrReminder(BackupEntry entry) =>
+            OrleansKey.Of(entry).Kind is OrleansKeyKind.State or OrleansKeyKind.Reminder && LargeGrainState.StateOf(entry.Key.Span) is null;
+    }
+
+    private bool IsOfRunningProcess(BackupEntry entry) => keyspace.Purpose == KeyspacePurpose.Membership || ofProcesses.WasHeld(entry)
+        || OrleansKey.Of(entry).Kind == OrleansKeyKind.Owned;
 
     private async Task WriteAsync(IAsyncEnumerable<BackupEntry> entries, CancellationToken cancellationToken)
     {
@@ -60,7 +107,7 @@ internal sealed class MissingKeysRestore(
                 continue;
             }
 
-            if (changes.WasDeleted(entry.Key, null))
+            if (changes.WasDeleted(entry.Key))
             {
                 kept.AddDeleted(entry.Key);
                 continue;
@@ -103,8 +150,7 @@ internal sealed class MissingKeysRestore(
                     // Streams delete their keys in normal operation. A restored outbox entry, for example, would be published again.
                     streamKeys++;
                 }
-                else if (OwnedKeys.Contains(entry, keyspace.Purpose)
-                    || await IsUnusedPartAsync(entry.Key, cancellationToken).ConfigureAwait(false))
+                else if (IsOfRunningProcess(entry) || await IsUnusedPartAsync(entry.Key, cancellationToken).ConfigureAwait(false))
                 {
                     result.Skipped++;
                 }

@@ -15,11 +15,11 @@ internal sealed class MissingKeysRun(BackupWork work, BackupManifest manifest, M
         var (backup, name) = Choose(chosen);
         var keyspace = await FindAsync(name, cancellationToken).ConfigureAwait(false) ?? throw new BackupException(
             BackupError.Rejected, $"there is no keyspace {Shown.Quoted(name)}. If it was dropped, restore the whole keyspace instead");
-        await using var clients = new ClientChanges(work);
         try
         {
             var keys = request.Read(work.Folder, backup).SelectMany(static entries => entries).Select(static entry => entry.Key);
-            var changes = await clients.FollowAsync(keyspace, request.Prefix, keys, cancellationToken).ConfigureAwait(false);
+            await using var changes =
+                await ClientChanges.FollowAsync(work, keyspace, request.Prefix, keys, cancellationToken).ConfigureAwait(false);
             var restore = new MissingKeysRestore(work, backup, keyspace, request, changes, new(work, manifest, backup, keyspace, request));
             var result = await restore.RunAsync(cancellationToken).ConfigureAwait(false);
             return (await FindAsync(name, cancellationToken).ConfigureAwait(false))?.Origin == keyspace.Origin

@@ -9,6 +9,8 @@ internal static class LockKeys
 {
     private const string Semaphores = "multidc.semaphore/";
 
+    public static ReadOnlySpan<byte> AllLocks => "multidc.lock/"u8;
+
     public static string OfLock(string name) => "multidc.lock/" + Tagged(name);
 
     public static string OfSemaphore(string name) => Semaphores + Tagged(name);
@@ -18,7 +20,7 @@ internal static class LockKeys
         Encoding.UTF8.GetBytes(guard.Name.StartsWith(Semaphores, StringComparison.Ordinal) ? guard.Name : OfLock(guard.Name));
 
     /// <summary>True if the key belongs to a lock or a semaphore.</summary>
-    public static bool IsKey(ReadOnlySpan<byte> key) => key.StartsWith("multidc.lock/"u8) || key.StartsWith("multidc.semaphore/"u8);
+    public static bool IsKey(ReadOnlySpan<byte> key) => key.StartsWith(AllLocks) || key.StartsWith("multidc.semaphore/"u8);
 
     private static string Tagged(string name)
     {

@@ -212,9 +212,11 @@ internal static class RequestLimits
                 break;
             case KeyspaceDescriptor keyspace:
                 MeasureKeyspace(ref size, keyspace);
+                size.AddText("restore's id", keyspace.Restore);
                 break;
             case KeyspaceChange change:
                 MeasureDatacenters(ref size, change.PreferredLeaders);
+                size.AddText("restore's id", change.Restore);
                 break;
             case SplitOrder order:
                 size.AddFields("split points", "split point", order.SplitPoints);

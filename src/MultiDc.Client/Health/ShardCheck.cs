@@ -60,10 +60,11 @@ internal sealed class ShardCheck(IDatacenterLinks links, ShardRouter router, Tim
             }
         }
 
-        // If all replicas are idle, none has noticed that the leader is gone. A read makes them elect another one.
-        var read = await router.ScanAsync(
-            keyspace.ShardAt(number), keyspace.FullPlaces, new(default, null, 1, default) { KeysOnly = true }, deadline.Remaining,
-                cancellationToken).ConfigureAwait(false);
+        // If all replicas are idle, none has noticed that the leader is gone. A read makes them elect another one. Locks can be read
+        // even during a restore.
+        var locks = new ScanRequest(LockKeys.AllLocks.ToArray(), null, 1, default) { KeysOnly = true };
+        var read = await router.ScanAsync(keyspace.ShardAt(number), keyspace.FullPlaces, locks, deadline.Remaining, cancellationToken)
+            .ConfigureAwait(false);
         return read.Rejection is null or { Reason: RejectionReason.UnknownKeyspace or RejectionReason.Overloaded } ? null
             : read.Rejection.Detail;
     }

@@ -231,7 +231,9 @@ internal sealed class ShardWatch
         if (context.Timeout is { } timeout && context.Time.GetElapsedTime(servedAt) >= timeout)
         {
             throw new MultiDcUnavailableException(
-                RejectionReason.Unavailable, $"shard {shard}: no replica has served the watch for {timeout.TotalSeconds:0.###} s: {reply.Rejection?.Detail ?? "they have forgotten what is asked for"}");
+                RestoreGate.IsClosed(reply.Rejection) ? RejectionReason.NotReady : RejectionReason.Unavailable,
+                $"shard {shard}: no replica has served the watch for {timeout.TotalSeconds:0.###} s: "
+                    + (reply.Rejection?.Detail ?? "they have forgotten what is asked for"));
         }
     }
 

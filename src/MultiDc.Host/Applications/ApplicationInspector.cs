@@ -202,7 +202,7 @@ internal sealed class ApplicationInspector : IApplicationInspector
         var home = keyspaces[0].Facts;
         var view = home.View;
         var facts = new SystemFacts { At = now, Applications = [.. keyspaces.Select(static one => one.Facts)] };
-        var ofDoctor = ApplicationChecks.OfSome(facts).Select(static finding => new ApplicationWarning(finding.Text, finding.Remedy));
+        var ofDoctor = ApplicationChecks.Of(facts).Select(static finding => new ApplicationWarning(finding.Text, finding.Remedy));
         var ofSilos = Reachability.FindWarnings(view).Concat(DeployedClasses.FindAllWarnings(view))
             .Select(static text => new ApplicationWarning(text, null));
         var usesGlobalGrains = view.Silos.Count + view.Statuses.Count > 0 || view.Revision > 0;

@@ -47,7 +47,6 @@ internal sealed class VisitorRecords(DataReader reader, KeyspaceDescriptor keysp
     {
         View = await ReadViewAsync(),
         HasData = await HasKeysAsync(keys.AllStates, keys.AllReminders, keys.AllStreams),
-        HasMembership = await HasKeysAsync(AllClusters),
         HasStreams = await HasKeysAsync(keys.AllStreams),
     };
 

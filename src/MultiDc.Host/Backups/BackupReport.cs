@@ -89,8 +89,7 @@ internal sealed class BackupReport(TextWriter output, bool json)
         AddUnlessZero(restored.Same, "were the same already");
         AddUnlessZero(restored.Deleted, "deleted");
         AddUnlessZero(restored.Expired, "left out, because their time to live is over");
-        var except = restored.Kept == 0 ? "" : $", except for {Counted.Of(restored.Kept, "key")} that others wrote";
-        output.WriteLine($"keyspace {restored.Name} is as in backup {id}{except}: {string.Join(", ", parts)}");
+        output.WriteLine($"keyspace {restored.Name} is as in backup {id}: {string.Join(", ", parts)}");
 
         void AddUnlessZero(long count, string what)
         {

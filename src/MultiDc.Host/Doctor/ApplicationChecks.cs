@@ -9,17 +9,12 @@ internal static class ApplicationChecks
 {
     private const string Rollout = "docs/develop/global-grains.md#turn-it-on-in-a-running-application";
 
-    public static IEnumerable<Finding> Of(SystemFacts facts) => Find(facts, mayHaveOthers: false);
-
-    /// <summary>For facts about only some applications, whose keyspaces may also have the state of others.</summary>
-    public static IEnumerable<Finding> OfSome(SystemFacts facts) => Find(facts, mayHaveOthers: true);
-
-    private static IEnumerable<Finding> Find(SystemFacts facts, bool mayHaveOthers) => facts.Applications
-        .SelectMany(application => OfMembership(facts, application, mayHaveOthers).Concat(OfStreams(facts, application))
+    public static IEnumerable<Finding> Of(SystemFacts facts) => facts.Applications
+        .SelectMany(application => OfMembership(facts, application).Concat(OfStreams(facts, application))
             .Concat(OfClasses(application)).Concat(OfClusters(facts, application)))
         .Select(advice => new Finding(facts.AdviceSeverity, Check.Applications, advice.Text, advice.Remedy));
 
-    private static IEnumerable<Advice> OfMembership(SystemFacts facts, ApplicationFacts application, bool mayHaveOthers)
+    private static IEnumerable<Advice> OfMembership(SystemFacts facts, ApplicationFacts application)
     {
         var keyspace = application.Keyspace;
         if (keyspace.Purpose == KeyspacePurpose.Membership && application.HasData)
@@ -29,20 +24,6 @@ internal static class ApplicationChecks
                 + "leave that state out",
                 facts.Command($"keyspace alter {keyspace.Name} --purpose application"));
         }
-
-        if (keyspace.Purpose == KeyspacePurpose.Membership || !application.HasMembership)
-        {
-            yield break;
-        }
-
-        var isShared = mayHaveOthers || keyspace.Purpose is not null || keyspace.Name == "default"
-            || facts.Applications.Any(other => other.Keyspace.Name == keyspace.Name && other.HasData);
-        yield return new(
-            $"Application {application.Name} has its cluster membership in keyspace {keyspace.Name}. Restoring that keyspace would bring "
-            + "back an outdated membership table, which can shut down running silos",
-            isShared
-                ? "Move membership to its own keyspace: docs/operate/keyspaces.md#purpose"
-                : facts.Command($"keyspace alter {keyspace.Name} --purpose membership") + "    # if the keyspace has nothing else");
     }
 
     private static IEnumerable<Advice> OfStreams(SystemFacts facts, ApplicationFacts application)

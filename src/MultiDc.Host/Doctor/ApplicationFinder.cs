@@ -17,8 +17,6 @@ internal sealed record ApplicationFacts(string Name, KeyspaceDescriptor Keyspace
     /// <summary>True if it has state, reminders or streams there.</summary>
     public bool HasData { get; init; }
 
-    public bool HasMembership { get; init; }
-
     public bool HasStreams { get; init; }
 
     /// <summary>Its silos with global grains or streams.</summary>
@@ -75,14 +73,12 @@ internal sealed class ApplicationFinder(IMultiDcClient client, ReadableKeys read
             var keys = new ApplicationKeys(name);
             var records = new ApplicationRecords(client.Keyspace(keyspace.Name).WithReadLevel(ReadLevel.Linearizable), keys);
             var hasData = readable.HasDataAsync(keyspace.Name, name, cancellationToken);
-            var hasMembership = readable.HasKeysAsync(keyspace.Name, $"{name}/clusters/{{", cancellationToken).AsTask();
             var hasStreams = readable.HasKeysAsync(keyspace.Name, keys.AllStreams, cancellationToken).AsTask();
             var view = records.ReadAsync(cancellationToken);
-            await Task.WhenAll(hasData, hasMembership, hasStreams, view).ConfigureAwait(false);
+            await Task.WhenAll(hasData, hasStreams, view).ConfigureAwait(false);
             found.Add(new(name, keyspace)
             {
                 HasData = await hasData.ConfigureAwait(false),
-                HasMembership = await hasMembership.ConfigureAwait(false),
                 HasStreams = await hasStreams.ConfigureAwait(false),
                 View = await view.ConfigureAwait(false),
             });

@@ -26,6 +26,14 @@ internal static class ShardChecks
             var bytes = sizes[keyspace.Group].OrderDescending().ElementAtOrDefault(isHashed ? count / 2 : 0);
             var silos = keyspace.FullDatacenters.Max(one => facts.Silos.Count(silo => silo.Datacenter == one) / keyspace.ReplicasIn(one));
             var factor = Math.Min(KeyspaceDescriptor.MaxShardCount / count, Math.Max(2 * bytes / LargeBytes, (silos + count - 1) / count));
+            if (keyspace.IsRestoring)
+            {
+                yield return new(
+                    Severity.Critical, Check.Shards,
+                    $"Keyspace {name} serves no clients until its restore has ended. If that was interrupted, run it again",
+                    facts.Command($"keyspace alter {name} --end-restore") + "    # only to give up, and serve what is restored so far");
+            }
+
             if (keyspace.Split is { } stalled && stalls[name].FirstOrDefault() is { } error)
             {
                 yield return new(

@@ -7,6 +7,7 @@ using MultiDc.OrleansProviders.GrainStorage;
 using MultiDc.OrleansProviders.Hosting;
 using MultiDc.OrleansProviders.OrleansInternals;
 using MultiDc.OrleansProviders.Reminders;
+using MultiDc.OrleansProviders.SecondClusters;
 using MultiDc.OrleansProviders.Shared;
 using Orleans.Concurrency;
 using Orleans.Metadata;
@@ -78,6 +79,7 @@ internal sealed class GlobalGrainRules(IServiceProvider services) : IGlobalGrain
         return new(global, NamesOf(static one => !GlobalTypes.IsGlobal(one)), Skipped: [], versions)
         {
             Streams = options.StreamProviders.Count > 0 ? [.. options.StreamProviders] : null,
+            Keyspaces = new StoredPlaces(services).FindTypesByKeyspace(except: global),
         };
 
         string[] NamesOf(Func<GrainProperties, bool> isWanted) =>

@@ -71,6 +71,9 @@ internal sealed partial class LeaseDuties(
         LogChanges(view);
         switch (state.NextDuty(Now, hasGrains: reporter.Stored is not { Grains: 0 }))
         {
+            case Duty.Hold:
+                await HoldAsync(view, ended);
+                break;
             case Duty.MoveGrains:
                 await activations.DeactivateAsync(MustLeave, "The grain moves to another cluster.", Requested, ended);
                 silo.Change(current => current.AfterMove(view, Now));
@@ -105,6 +108,33 @@ internal sealed partial class LeaseDuties(
         await ReportAsync(silo.State, ended);
         await records.ConcludeSwitchAsync(view, ended);
         await FollowDeploymentAsync(view, ended);
+    }
+
+    // In the first round, the grains can still call each other. The second one ends those that this has activated again.
+    private async Task HoldAsync(ApplicationView view, CancellationToken ended)
+    {
+        await activations.WaitUntilIdleAsync(one => view.IsHeld(one.Grain), ended);
+        var count = await EndHeldGrainsAsync(view, ended);
+        silo.Change(current => current.CloseHolds(view));
+        count += await EndHeldGrainsAsync(view, ended);
+        await activations.RevokeReadsOfAsync(view.IsHeld);
+        silo.Change(current => current.ConfirmHolds(view));
+        LogHeld(logger, count);
+    }
+
+    private async Task<int> EndHeldGrainsAsync(ApplicationView view, CancellationToken ended)
+    {
+        foreach (var discarded in activations.FindAll(one => IsStillHeld(one) && view.Holds.Values.Any(hold => hold.Discards(one.Grain))))
+        {
+            discarded.End();
+        }
+
+        // A grain that hangs is cut off, so that it can neither answer nor write any more.
+        var held = await activations.DeactivateAsync(IsStillHeld, "The grain is being restored from a backup.", Requested, ended);
+        Array.ForEach(held, activations.Remove);
+        return held.Length;
+
+        bool IsStillHeld(Ownership one) => view.FindHolds(one.Grain).Any(watch.View.Holds.ContainsKey);
     }
 
     private async Task FollowDeploymentAsync(ApplicationView view, CancellationToken ended)
@@ -152,6 +182,7 @@ internal sealed partial class LeaseDuties(
         var report = new SiloReport(state.Seen, grains, state.Objection)
         {
             Classes = classes, Warnings = warnings.Reported, Switch = state.Switch,
+            Holds = state.View.Holds.Count > 0 ? state.ConfirmedHolds : null,
             Place = records.Datacenter is { } datacenter ? new(lease.Record.Cluster, datacenter) : null,
         };
         return reporter.ReportAsync(state, report, ended);
@@ -193,6 +224,9 @@ internal sealed partial class LeaseDuties(
 
     [LoggerMessage(EventId = 6356, Message = "The upkeep of global grains has failed, and is repeated: {Reason}")]
     private static partial void LogFailed(ILogger logger, LogLevel level, string reason);
+
+    [LoggerMessage(6389, LogLevel.Information, "This silo has deactivated {Count} grains for a restore, and holds their calls")]
+    private static partial void LogHeld(ILogger logger, int count);
 
     [LoggerMessage(6390, LogLevel.Information, "This silo has begun a switch of global grains, because {Reason}")]
     private static partial void LogSwitch(ILogger logger, string reason);

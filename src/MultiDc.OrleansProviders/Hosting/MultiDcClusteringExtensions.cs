@@ -17,8 +17,8 @@ public static class MultiDcClusteringExtensions
     /// <remarks>
     /// <para>
     /// Prerequisites: a connection to MultiDc, such as the connection string <c>ConnectionStrings:multidc</c>, and an application name in
-    /// <c>MultiDc:Application</c>. Create a separate keyspace for membership with <c>multidc keyspace create</c>, and never restore it from
-    /// a backup, because an outdated membership table can shut down running silos.
+    /// <c>MultiDc:Application</c>. Create a separate keyspace for membership with <c>multidc keyspace create</c>, so that it stays
+    /// available when the shards of grain state are busy or full.
     /// </para>
     /// <para>
     /// Defaults: the keyspace <c>default</c>, which grain state uses too, so set <see cref="MultiDcProviderOptions.Keyspace"/>. A starting

@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using MultiDc.OrleansProviders.GlobalGrains.Records;
 using MultiDc.OrleansProviders.OrleansInternals;
 
 namespace MultiDc.OrleansProviders.Reminders;
@@ -60,12 +61,18 @@ internal sealed partial class TimerRestart(IServiceProvider services, TimeProvid
         var logger = services.GetRequiredService<ILogger<TimerRestart>>();
         var before = time.GetUtcNow();
         var hasSteppedBack = false;
+        var watch = services.GetService<ApplicationWatch>();
+        var followedHolds = 0;
         while (!stopping.IsCancellationRequested)
         {
             await Task.Delay(CheckPeriod, time, stopping);
             hasSteppedBack |= time.GetUtcNow() < before;
             before = time.GetUtcNow();
-            if (!hasSteppedBack || time.GetElapsedTime(readAt) < period + CheckPeriod)
+
+            // A restore may have brought reminders back, whose timers should not wait for the next refresh.
+            var endedHolds = watch?.EndedHolds ?? 0;
+            var isOverdue = hasSteppedBack && time.GetElapsedTime(readAt) >= period + CheckPeriod;
+            if (!isOverdue && endedHolds == followedHolds)
             {
                 continue;
             }
@@ -74,6 +81,7 @@ internal sealed partial class TimerRestart(IServiceProvider services, TimeProvid
             {
                 var range = OrleansReminders.RangeOf(service);
                 await service.OnRangeChange(range, range, increased: false);
+                followedHolds = endedHolds;
             }
             catch (Exception exception) when (!stopping.IsCancellationRequested)
             {
@@ -82,6 +90,6 @@ internal sealed partial class TimerRestart(IServiceProvider services, TimeProvid
         }
     }
 
-    [LoggerMessage(6490, LogLevel.Warning, "Cannot reload the reminders after the clock was set back. It will be retried")]
+    [LoggerMessage(6490, LogLevel.Warning, "Cannot reload the reminders after a restore or a step of the clock. It will be retried")]
     private static partial void LogNotRefreshed(ILogger logger, Exception exception);
 }

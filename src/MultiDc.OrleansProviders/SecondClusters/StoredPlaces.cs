@@ -37,6 +37,21 @@ internal sealed class StoredPlaces(IServiceProvider services)
             new([], NamesOf(place.Where(static use => use.IsUnmarked)), NamesOf(place.Where(static use => !use.IsUnmarked)))));
     }
 
+    /// <summary>Every keyspace of the silo's storages and reminders, with the types that it has apart from the given ones.</summary>
+    public SortedDictionary<string, string[]> FindTypesByKeyspace(string[] except)
+    {
+        var types = Find().ToLookup(static place => place.Options.Keyspace, static place => place.Types.Unmarked.Union(place.Types.Marked));
+        var keyspaces = storages.Select(static provider => provider.Options.Keyspace).ToHashSet();
+        if (services.GetService<IReminderTable>() is MultiDcReminderTable)
+        {
+            keyspaces.Add(services.OptionsOf<MultiDcReminderTableOptions>(Options.DefaultName).Keyspace);
+        }
+
+        return new(
+            keyspaces.ToDictionary(static name => name, name => types[name].SelectMany(static names => names).Except(except).ToArray()),
+            StringComparer.Ordinal);
+    }
+
     private static string[] NamesOf(IEnumerable<Use> uses) =>
         [.. uses.Select(static use => use.Type).Distinct().Order(StringComparer.Ordinal)];
 

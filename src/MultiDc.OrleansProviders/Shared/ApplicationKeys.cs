@@ -47,6 +47,9 @@ internal sealed class ApplicationKeys(string application)
 
     public string AllConsumers => $"{AllGlobal}consumers/";
 
+    /// <summary>Each key below it is a <see cref="RestoreHold"/>.</summary>
+    public string AllHolds => $"{AllGlobal}holds/";
+
     /// <summary>The silos that run without global grains. They share a shard, so their revisions tell which came first.</summary>
     public string AllRunning => $"{application}/running/{{{application}}}/";
 

@@ -10,7 +10,7 @@ namespace MultiDc.OrleansStreams.Runtime;
 
 /// <summary>
 /// Activates the streams that have work but may have no owner. One silo scans their marks and the outboxes periodically, and whenever a
-/// silo comes, goes or is drained. Ordinary delivery does not depend on it.
+/// silo comes, goes or is drained, or a restore ends. Ordinary delivery does not depend on it.
 /// </summary>
 /// <param name="keyspace">Where the marks are.</param>
 /// <param name="caller">Calls the streams.</param>
@@ -45,7 +45,7 @@ internal sealed class StreamWaker(StreamKeyspace keyspace, StreamCaller caller, 
 
         // A status outlives its lease, so their number also reveals a silo that has come and gone between two looks.
         return silos is [var first, ..] && first == lease
-            ? $"{view.Revision} {view.Silos.Count} {view.Statuses.Count} {withdrawn} {string.Join(' ', silos)}"
+            ? $"{view.Revision} {view.Silos.Count} {view.Statuses.Count} {withdrawn} {view.Holds.Count} {string.Join(' ', silos)}"
             : null;
     }
 

@@ -24,6 +24,9 @@ internal sealed record AccessRule(
 
     /// <summary>True if a user who has logged in with a silo's certificate needs no right.</summary>
     public bool AdmitsSiloCertificates { get; init; }
+
+    /// <summary>True for a call that needs only <see cref="AccessRight.Write"/> on the keyspace.</summary>
+    public Func<IInvokable, bool>? AdmitsWriters { get; init; }
 }
 
 /// <summary>
@@ -41,7 +44,11 @@ internal static class AccessRules
         [Method<IRingGrain>(nameof(IRingGrain.GetSnapshotAsync))] = AccessRule.Open,
         [Method<IRingGrain>(nameof(IRingGrain.CreateKeyspaceAsync))] = OnKeyspace("create keyspace"),
         [Method<IRingGrain>(nameof(IRingGrain.DefineKeyspaceAsync))] = OnKeyspace("create keyspace"),
-        [Method<IRingGrain>(nameof(IRingGrain.AlterKeyspaceAsync))] = OnKeyspace("alter keyspace"),
+        [Method<IRingGrain>(nameof(IRingGrain.AlterKeyspaceAsync))] = OnKeyspace("alter keyspace") with
+        {
+            // Whoever may replace all keys may also close the keyspace meanwhile.
+            AdmitsWriters = static call => call.GetArgument(1) is KeyspaceChange { IsOnlyOfRestore: true },
+        },
         [Method<IRingGrain>(nameof(IRingGrain.DropKeyspaceAsync))] = OnKeyspace("drop keyspace"),
         [Method<IKeyspaceResetGrain>(nameof(IKeyspaceResetGrain.ResetKeyspaceAsync))] = OnKeyspace("reset keyspace"),
         [Method<IRebuildGrain>(nameof(IRebuildGrain.BeginRebuildAsync))] = OnKeyspace("rebuild keyspace"),

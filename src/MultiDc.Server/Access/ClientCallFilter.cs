@@ -56,6 +56,7 @@ internal sealed class ClientCallFilter(AccessGate gate, AuditLog audit, IOptions
             var keyspace = rule?.KeyspaceOf?.Invoke(context.Request) ?? AccessRole.AllKeyspaces;
             var rights = gate.RightsOf(caller, keyspace);
             var right = rule is null ? AccessRight.Admin : rule.Right ?? AccessRight.Read;
+            right = rule?.AdmitsWriters?.Invoke(context.Request) == true ? AccessRight.Write : right;
             isAllowed = rule is not null && rights is not null && (rule.Right is null || rights.Has(right));
             isAllowed |= rule is { AdmitsSiloCertificates: true } && caller.HasSiloCertificate;
             if (!isAllowed && gate.Refuse(caller, Describe(rule, context), right, keyspace, rights) is { } refusal)

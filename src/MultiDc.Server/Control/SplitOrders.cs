@@ -196,7 +196,7 @@ internal sealed class SplitOrders(RoutedSplitCalls calls, SystemShards shards, I
     // Guesses for a keyspace without a purpose. Consul's index is the revision of one log. Sessions alone could be anybody's.
     private async Task<Rejected?> FindConsulAsync(KeyspaceDescriptor keyspace)
     {
-        if (keyspace.Purpose is not null || keyspace.ShardCount > 1)
+        if (keyspace.Purpose is not null || keyspace.ShardCount > 1 || keyspace.IsRestoring)
         {
             return null;
         }

@@ -212,7 +212,7 @@ internal sealed class ClientRequests(
     }
 
     public async Task<ReadResult> ReadAsync(Grains.ReadRequest request) =>
-        DescribeOtherShard(request.Key.Span) ?? (await ReadPartAsync([request], mayWait: true).ConfigureAwait(false))[0];
+        RefusalOfKey(request.Key.Span) ?? (await ReadPartAsync([request], mayWait: true).ConfigureAwait(false))[0];
 
     public async Task<ReadManyReply> ReadManyAsync(ReadManyRequest request)
     {
@@ -241,7 +241,12 @@ internal sealed class ClientRequests(
     // Reads at least one key, and stops after the entry that reaches MaxReplyBytesOfPart.
     private Task<ReadResult[]> ReadPartAsync(Grains.ReadRequest[] reads, bool mayWait)
     {
-        var misplaced = Array.ConvertAll(reads, read => DescribeOtherShard(read.Key.Span));
+        var misplaced = Array.ConvertAll(reads, read => RefusalOfKey(read.Key.Span));
+        if (Array.TrueForAll(misplaced, static refusal => refusal is { Reason: RejectionReason.NotReady }))
+        {
+            return Task.FromResult<ReadResult[]>([.. misplaced!]);
+        }
+
         var reached = FindReachedMinimum(reads);
         var isUnconfirmed = reached is not null
             || (Array.TrueForAll(reads, static read => read.MayBeStale) && Pump is { MayReadUnconfirmed: true });
@@ -355,8 +360,12 @@ internal sealed class ClientRequests(
             new(RejectionReason.NotReady, "a split has not opened the shard yet"),
         FinishOperation or AskOperation => null,
         PrepareOperation prepare => RefusalOf(prepare.WithoutLock()),
-        var operation => RefusalOf(operation?.Content!),
+        var operation => RefusalOf(operation?.Content!) ?? RefusalByRestore(operation!),
     };
+
+    // A transaction that was admitted before the keyspace closed must be able to end.
+    private Rejected? RefusalByRestore(WriteOperation operation) =>
+        operation is TransactionStep ? null : RestoreGate.FindRefusal(policies.FindGroup(address.Shard.Keyspace), operation.Content);
 
     private Rejected? RefusalOf(WriteOperation operation)
     {
@@ -464,8 +473,13 @@ internal sealed class ClientRequests(
         }
     }
 
+    public ReadRejected? RefusalByRestore(ReadOnlySpan<byte> keyOrPrefix) =>
+        RestoreGate.FindRefusal(policies.FindGroup(address.Shard.Keyspace), keyOrPrefix);
+
+    public ReadRejected? RefusalOfKey(ReadOnlySpan<byte> key) => RefusalByRestore(key) ?? DescribeOtherShard(key);
+
     // A client that looks for a key in the wrong shard must not be told that the key is absent.
-    public ReadRejected? DescribeOtherShard(ReadOnlySpan<byte> key) => Pump is { Range: { Hashes: null } range } && !range.Contains(key)
+    private ReadRejected? DescribeOtherShard(ReadOnlySpan<byte> key) => Pump is { Range: { Hashes: null } range } && !range.Contains(key)
         ? new(RejectionReason.WrongShard, $"shard {address.Shard} has {range}")
         : null;
 

@@ -160,7 +160,7 @@ internal sealed class OwnStateReads(ReplicaAddress address, ReplicaActivation ac
 
     private ReadRejected? RefusalOf(ReadOnlySpan<byte> key) => KeyLimits.DescribeKeyProblem(key) is { } problem
         ? new(RejectionReason.InvalidArgument, problem)
-        : requests.DescribeOtherShard(key);
+        : requests.RefusalOfKey(key);
 
     private Task<ReadResult?> ReadStaleAsync(RunningReplica replica, StaleReadRequest request, TimeSpan left) => replica.Freshness.ReadAsync(
         request.MaxStaleness,

@@ -25,7 +25,8 @@ internal sealed class RegisterGrain(Proposer proposer, AcceptorLinks acceptors, 
         var (keyspace, refusal) = Admit(
             group, rights => OperationRights.Find(rights, AccessRight.Read, key), _ => RegisterLimits.DescribeKeyProblem(key.Span));
         return keyspace is null
-            ? new ReadRejected(refusal!.Reason, refusal.Detail) : await proposer.ReadAsync(keyspace, key, links.Local, Limit(timeout));
+            ? new ReadRejected(refusal!.Reason, refusal.Detail)
+            : RestoreGate.FindRefusal(keyspace, key.Span) ?? await proposer.ReadAsync(keyspace, key, links.Local, Limit(timeout));
     }
 
     public async Task<WriteResult> WriteAsync(string group, WriteOperation operation, TimeSpan timeout)
@@ -33,7 +34,9 @@ internal sealed class RegisterGrain(Proposer proposer, AcceptorLinks acceptors, 
         var (keyspace, refusal) = Admit(
             group, rights => OperationRights.FindMissing(rights, operation),
             found => OperationLimits.DescribeProblem(operation) ?? found.DescribeProblem(operation));
-        return keyspace is null ? refusal! : await proposer.WriteAsync(keyspace, operation, Limit(timeout));
+        return keyspace is null
+            ? refusal!
+            : RestoreGate.FindRefusal(keyspace, operation) ?? await proposer.WriteAsync(keyspace, operation, Limit(timeout));
     }
 
     public async Task<ScanReply> ListKeysAsync(string group, ReadOnlyMemory<byte>? after)
@@ -41,6 +44,11 @@ internal sealed class RegisterGrain(Proposer proposer, AcceptorLinks acceptors, 
         var (keyspace, refusal) = Admit(
             group, static rights => OperationRights.Find(rights, AccessRight.Read, ReadOnlyMemory<byte>.Empty),
             _ => after is { } last ? RegisterLimits.DescribeKeyProblem(last.Span) : null);
+        if (RestoreGate.FindRefusal(keyspace, ReadOnlySpan<byte>.Empty) is { } closed)
+        {
+            return new([], false, closed);
+        }
+
         return keyspace is null
             ? new([], false, new(refusal!.Reason, refusal.Detail)) : await AcceptorPages.ListKeysAsync(acceptors, keyspace, after);
     }

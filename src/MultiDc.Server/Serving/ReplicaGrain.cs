@@ -261,6 +261,11 @@ internal sealed class ReplicaGrain(
     {
         if (request.Split is not Splits.SplitRequest step)
         {
+            if (requests.RefusalByRestore(request.Prefix.Span) is { } refusal)
+            {
+                return Task.FromResult(new ScanReply([], false, refusal));
+            }
+
             return request.MayBeStale ? ownReads.ScanAsync(request) : requests.ScanAsync(request);
         }
 
@@ -276,9 +281,20 @@ internal sealed class ReplicaGrain(
 
     public Task<ReadResult> ReadByFollowerAsync(Grains.ReadRequest request) => ownReads.ReadByFollowerAsync(request);
 
-    public Task<WatchReply> WatchAsync(WatchRequest request) => lifecycle.Running is { } replica
-        ? new ReplicaWatches(address, replica.Pump, replica.Freshness, time, metrics) { First = replica.FirstRevision }.WatchAsync(request)
-        : Task.FromResult(new WatchReply([], request.After ?? default, null, lifecycle.Activation.NotServed));
+    public async Task<WatchReply> WatchAsync(WatchRequest request)
+    {
+        var refusal = requests.RefusalByRestore(request.Filter.Bytes.Span);
+        if (refusal is not null || lifecycle.Running is not { } replica)
+        {
+            return new([], request.After ?? default, null, refusal ?? lifecycle.Activation.NotServed);
+        }
+
+        var watches = new ReplicaWatches(address, replica.Pump, replica.Freshness, time, metrics) { First = replica.FirstRevision };
+        var reply = await watches.WatchAsync(request);
+
+        // A restore may have begun while the request waited for changes.
+        return requests.RefusalByRestore(request.Filter.Bytes.Span) is { } late ? new([], request.After ?? default, null, late) : reply;
+    }
 
     public Task<ReplicaStatus> GetStatusAsync() => Task.FromResult(acceptor?.Describe(status.GetStatus()) ?? status.GetStatus());
 

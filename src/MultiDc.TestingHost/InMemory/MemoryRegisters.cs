@@ -37,6 +37,11 @@ internal sealed class MemoryRegisters(MemorySystem system) : IRegisterGrain
             return new ReadRejected(RejectionReason.UnknownKeyspace, DescribeDrop(group));
         }
 
+        if (RestoreGate.FindRefusal(keyspace, key.Span) is { } closed)
+        {
+            return closed;
+        }
+
         if (RegisterLimits.DescribeKeyProblem(key.Span) is { } problem)
         {
             return new ReadRejected(RejectionReason.InvalidArgument, problem);
@@ -55,6 +60,11 @@ internal sealed class MemoryRegisters(MemorySystem system) : IRegisterGrain
         if (Find(group) is not { } keyspace)
         {
             return new Rejected(RejectionReason.UnknownKeyspace, DescribeDrop(group));
+        }
+
+        if (RestoreGate.FindRefusal(keyspace, operation) is { } closed)
+        {
+            return closed;
         }
 
         lock (gate)

@@ -11,6 +11,8 @@ internal sealed class MemoryReplica(MemorySystem system, ReplicaAddress address)
 
     private ReadRejected NotServed => new(RejectionReason.UnknownKeyspace, Dropped);
 
+    private Ring.KeyspaceDescriptor? Keyspace => system.Find(address.Shard)?.Keyspace;
+
     public Task<OpenSessionReply> OpenSessionAsync(OpenSessionRequest request) => Task.FromResult<OpenSessionReply>(
         system.Find(address.Shard)?.Shard.Apply(OpenSessionCommand.Instance) is { } opened
             ? new(opened.Session, opened.Result)
@@ -44,6 +46,7 @@ internal sealed class MemoryReplica(MemorySystem system, ReplicaAddress address)
 
     public Task<ScanReply> ScanAsync(ScanRequest request) => Task.FromResult(
         system.Find(address.Shard) is not (_, var shard) ? new([], false, NotServed)
+        : RestoreGate.FindRefusal(Keyspace, request.Prefix.Span) is { } closed ? new([], false, closed)
         : !CutLook.IsLook(request) ? shard.Read(state => KeyValueReader.ScanAsync(state, request))
         : shard.Look(request));
 
@@ -77,6 +80,11 @@ internal sealed class MemoryReplica(MemorySystem system, ReplicaAddress address)
             history.Leave(waiter);
         }
 
+        if (RestoreGate.FindRefusal(Keyspace, request.Filter.Bytes.Span) is { } closed)
+        {
+            return new([], after, null, closed);
+        }
+
         var page = history.Read(request.Filter, after, request.MaxBytes);
         return history.IsClosed ? new([], after, null, NotServed) : new(page.Revisions, page.UpTo, page.CompactedTo, null);
     }
@@ -98,13 +106,17 @@ internal sealed class MemoryReplica(MemorySystem system, ReplicaAddress address)
 
     private WriteResult Write(WriteRequest request) =>
         system.Find(address.Shard) is not var (keyspace, shard) ? new Rejected(RejectionReason.UnknownKeyspace, Dropped)
+        : RestoreGate.FindRefusal(keyspace, request.Operation.Content) is { } closed ? closed
         : request.Operation is BatchOperation batch && batch.Keys.Any(key => keyspace.ShardOf(key.Span) != address.Shard)
             ? new MemoryTransaction(system, keyspace, batch).Commit(request) ?? new Rejected(RejectionReason.UnknownKeyspace, Dropped)
         : ClientRequests.DescribeOverQuota(address.Shard, request.Operation, shard.Bytes, keyspace.MaxShardBytes) is { } full
             ? new Rejected(RejectionReason.QuotaExceeded, full)
         : shard.Apply(new WriteCommand(request.Session, request.Sequence, ClientRequests.WithGrant(request.Operation))).Result;
 
-    private ReadResult Read(ReadOnlyMemory<byte> key, ReadLevelKind level) => system.Find(address.Shard)?.Shard.Read<ReadResult>(
+    private ReadResult Read(ReadOnlyMemory<byte> key, ReadLevelKind level) =>
+        RestoreGate.FindRefusal(Keyspace, key.Span) ?? ReadState(key, level);
+
+    private ReadResult ReadState(ReadOnlyMemory<byte> key, ReadLevelKind level) => system.Find(address.Shard)?.Shard.Read<ReadResult>(
         async state => new ReadServed(
             await KeyValueReader.GetAsync(state, key), new(state.Applied.Value), TimeSpan.Zero, address.Datacenter, level)) ?? NotServed;
 }

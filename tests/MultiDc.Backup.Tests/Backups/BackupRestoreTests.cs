@@ -187,10 +187,12 @@ public sealed class BackupRestoreTests : IDisposable
         await system.CreateKeyspaceAsync("orders", 4);
         Fill("orders");
         await backups.CreateAsync();
+
+        // The search for applications reads the first 1,000 keys.
         var (read, failures) = (0, 2);
         system.BeforeKey = _ =>
         {
-            if (++read == 500)
+            if (++read == 1500)
             {
                 Enumerable.Repeat(RejectionReason.Unavailable, failures).ToList().ForEach(system.Failures.Enqueue);
             }
@@ -201,7 +203,7 @@ public sealed class BackupRestoreTests : IDisposable
         (read, failures) = (0, 10);
         var failure = await FailsAsync(BackupError.Unavailable, backups.RestoreAsync(new() { Overwrite = true }));
         Assert.EndsWith(
-            "keyspace 'orders' is not restored: keyspace 'orders': unavailable: no leader (unavailable). What was written stays. "
+            "keyspace 'orders' is not restored: keyspace 'orders': unavailable: no leader (unavailable). It is unchanged. "
                 + "To continue, retry the call with Overwrite and BackupId 2026-12-22T14-00-00Z",
             failure.Message, StringComparison.Ordinal);
     }
@@ -216,10 +218,12 @@ public sealed class BackupRestoreTests : IDisposable
         }
 
         await backups.CreateAsync();
+
+        // The search for applications reads all three keyspaces first.
         var read = 0;
         system.BeforeKey = _ =>
         {
-            if (++read == 1500)
+            if (++read == 4500)
             {
                 Enumerable.Repeat(RejectionReason.Unavailable, 10).ToList().ForEach(system.Failures.Enqueue);
             }

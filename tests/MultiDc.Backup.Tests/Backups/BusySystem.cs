@@ -61,6 +61,8 @@ internal sealed class BusySystem : FaultyClient, IMultiDcClient
     /// <summary>What a client needs to list registers.</summary>
     public Routing.Links.IDatacenterLinks MemoryLinks => system;
 
+    public int Protocol { get; set; } = SiloProtocol.Current;
+
     public ulong RingVersion { get; set; } = 5;
 
     public IReadOnlyList<DatacenterId> Datacenters { get => system.Datacenters; set => system.Datacenters = value; }
@@ -91,9 +93,9 @@ internal sealed class BusySystem : FaultyClient, IMultiDcClient
 
     public void ForgetChanges() => system.ForgetChanges();
 
-    /// <summary>What a keyspace has.</summary>
+    /// <summary>What a keyspace has, even if it is closed for a restore.</summary>
     public SortedDictionary<string, string> StateOf(string keyspace) => new(
-        plain.ScanAsync(keyspace, "").ToBlockingEnumerable().ToDictionary(static one => one.KeyText(), static one => one.ValueText()),
+        ReadAllAsync(keyspace).GetAwaiter().GetResult().ToDictionary(static one => one.KeyText(), static one => one.ValueText()),
         StringComparer.Ordinal);
 
     /// <summary>What <see cref="Put"/> had written up to these revisions of the shards.</summary>
@@ -132,7 +134,7 @@ internal sealed class BusySystem : FaultyClient, IMultiDcClient
     public Task<IReadOnlyList<KeyspaceDescriptor>?> ListKeyspacesAsync() => plain.ListKeyspacesAsync();
 
     Task<RingSnapshot?> IMultiDcClient.GetRingAsync(CancellationToken cancellationToken) => Task.FromResult<RingSnapshot?>(
-        new(new(RingVersion), [.. Datacenters.Select(static datacenter => new RingMember("a", datacenter, 1))], []));
+        new(new(RingVersion), [.. Datacenters.Select(datacenter => new RingMember("a", datacenter, 1) { Protocol = Protocol })], []));
 
     Task<ReadResult> IMultiDcClient.GetAsync(
         string keyspace, ReadOnlyMemory<byte> key, ReadLevel level, TimeSpan? timeout, CancellationToken cancellationToken)
@@ -202,6 +204,12 @@ internal sealed class BusySystem : FaultyClient, IMultiDcClient
                 throw new WatchCompactedException(batch.Shard, batch.Revision, batch.Revision);
             }
         }
+    }
+
+    private async Task<KeyValueEntry[]> ReadAllAsync(string keyspace)
+    {
+        RestorePass.Show(keyspace, RestorePass.Look);
+        return await plain.ScanAsync(keyspace, "").ToArrayAsync().ConfigureAwait(false);
     }
 
     private RejectionReason? TakeFailure()

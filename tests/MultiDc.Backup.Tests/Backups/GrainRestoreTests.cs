@@ -147,13 +147,13 @@ public sealed class GrainRestoreTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task A_rollback_removes_the_states_and_reminders_that_are_newer_than_the_backup()
     {
-        Put("1:{}", Keys.State(A, "later"), Keys.Reminder(A, "later"), Keys.Owner(A));
+        Put("1:{}", Keys.State(A, "later"), Keys.Reminder(A, "later"), Keys.LastTick(A, "later"), Keys.Owner(A));
 
         var result = await backups.RollBackAsync(Rollback(Keys, A));
 
         Assert.Equal((null, null, "1:{}"), (Get(Keys.State(A, "later")), Get(Keys.Reminder(A, "later")), Get(Keys.Owner(A))));
         Assert.Equal((2, 2), (result.Written.Count, result.Deleted.Count));
-        Assert.Contains("may be active", backups.Notices);
+        Assert.Null(Get(Keys.LastTick(A, "later")));
     }
 
     [Theory]

@@ -83,10 +83,8 @@ public sealed class MissingKeysTests : IAsyncLifetime, IDisposable
         Assert.InRange((await system.RemainingOfAsync("live", "long"))!.Value.TotalMinutes, 10, 11);
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_concurrent_write_wins_at_any_position_in_a_batch(bool isMissingOnly)
+    [Fact]
+    public async Task A_concurrent_write_wins_at_any_position_in_a_batch()
     {
         Put("open", [.. Enumerable.Range(0, 500).Select(static i => $"order/{i}")]);
         await BackUpAndDeleteAsync();
@@ -105,16 +103,7 @@ public sealed class MissingKeysTests : IAsyncLifetime, IDisposable
             return send();
         };
 
-        if (isMissingOnly)
-        {
-            Assert.Equal(490, (await backups.RestoreMissingAsync()).Written);
-        }
-        else
-        {
-            await FailsAsync(BackupError.Rejected, backups.RestoreAsync(new() { AllowLowerRevisions = true }));
-            Assert.Equal(490, Assert.Single(backups.Restored).Written);
-        }
-
+        Assert.Equal(490, (await backups.RestoreMissingAsync()).Written);
         Assert.Equal(500, Live.Count);
         Assert.Equal(paid.ToArray(), Live.Where(static one => one.Value == "paid").Select(static one => one.Key));
         Assert.All(paid, key => Assert.Contains($"'{key}'", backups.Notices));
@@ -123,22 +112,20 @@ public sealed class MissingKeysTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task Locks_and_claims_stay_released_but_data_with_similar_names_comes_back()
     {
-        Put("1:{}", "shop/state/{cart/ada}/holder", "shop/global/{shop}/settings");
+        Put("1:{}", "shop/state/{cart/ada}/holder");
+        Put("""{"format":1,"name":"a"}""", "session/8", "lock/leader");
         Put("data", "shop/owners/{7}", "session/7", "lock/door", "kv/plain");
         var data = Live;
         Put(
             "1:{}", "multidc.lock/{a}", "multidc.semaphore/{a}/0", "shop/owners/{cart/ada}", $"{State}/holder", $"{Parts}open",
             "shop/uploads/{cart/ada}/cart/1", "shop/clusters/{one}/table", "shop/directory/one/cart/ada", "shop/global/{shop}/status/1");
-        Put("1:{}", "shop/ticks/{cart/ada}/bill");
-        Put("""{"format":1,"name":"a"}""", "session/8", "lock/leader");
+        Put("1:{}", "shop/ticks/{cart/ada}/bill", "shop/global/{shop}/settings");
         system.Put("live", "leader", "me", system.Grant("live", "leader", TimeSpan.FromHours(1)));
-        string[] keys = [.. Live.Keys, "kv/leader"];
-        byte[] held = [0xC0, 0x4B, 0x56, 1, .. new byte[31], 8];
-        await client.Proxy.WriteAsync("live", Do.PutBytes("kv/leader", held));
+        string[] keys = [.. Live.Keys];
         await backups.CreateAsync();
         Put(null, keys);
 
-        Assert.Equal(14, (await RestoreAsync("")).Skipped);
+        Assert.Equal(12, (await RestoreAsync("")).Skipped);
         Assert.Equal(data, Live);
     }
 
@@ -168,7 +155,8 @@ public sealed class MissingKeysTests : IAsyncLifetime, IDisposable
         client.OnBatch = (batch, send) =>
         {
             var hasHead = batch.Then.Any(static put => Encoding.UTF8.GetString(put.Key.Span) == State);
-            Assert.True(!hasHead || Live.Count == 2, "the state was written before its parts");
+            var parts = Live.Keys.Count(static key => key.StartsWith(Parts, StringComparison.Ordinal));
+            Assert.True(!hasHead || parts == 2, "the state was written before its parts");
             return send();
         };
         await RestoreAsync(State);

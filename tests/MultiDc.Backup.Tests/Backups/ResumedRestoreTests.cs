@@ -1,4 +1,3 @@
-using System.Text;
 using Microsoft.Extensions.Time.Testing;
 using MultiDc.Client;
 using MultiDc.Ring;
@@ -67,13 +66,13 @@ public sealed class ResumedRestoreTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task The_index_marks_that_the_first_run_has_caused_are_not_taken_for_writes_of_clients()
+    public async Task The_index_marks_that_the_first_run_has_caused_stay()
     {
         await InterruptAsync();
         system.Put("orders", "app/index/by.1/m/{order/1}", "");
         await backups.RestoreAsync();
 
-        Assert.DoesNotContain("app/index/", backups.Notices);
+        Assert.Contains("app/index/by.1/m/{order/1}", system.StateOf("orders").Keys);
     }
 
     [Theory]
@@ -87,110 +86,24 @@ public sealed class ResumedRestoreTests : IAsyncLifetime, IDisposable
         Assert.Equal(saved, system.StateOf("orders"));
     }
 
-    [Theory]
-    [InlineData("k10")]
-    [InlineData("k48")]
-    public async Task A_key_that_was_deleted_during_the_interruption_stays_deleted_and_is_named(string key)
+    [Fact]
+    public async Task A_restore_that_was_given_up_is_not_resumed_over_the_writes_of_clients()
     {
         await InterruptAsync();
-        system.Put("orders", key, null);
-        await FailsAsync(BackupError.Rejected, backups.RestoreAsync());
+        await system.AlterKeyspaceAsync("orders", new() { EndsRestore = true });
+        await system.Keyspace("orders").PutAsync("k48", "paid");
 
-        Assert.Equal(saved.Keys.Except([key]), system.StateOf("orders").Keys);
-        Assert.Contains($"key '{key}' was deleted during the restore, and stays deleted", backups.Notices);
+        Assert.Contains("has keys, so nothing was written", (await FailsAsync(BackupError.Rejected, backups.RestoreAsync())).Message);
+        Assert.Equal("paid", await system.Keyspace("orders").GetStringAsync("k48"));
     }
 
     [Fact]
-    public async Task A_key_that_the_first_run_brought_back_just_before_it_failed_is_named()
+    public async Task A_write_whose_response_was_lost_is_repeated()
     {
-        client.OnBatch = async (batch, send) =>
+        var lost = 0;
+        client.OnBatch = async (_, send) => await send() switch
         {
-            if (!batch.Then[0].Key.Span.SequenceEqual("k48"u8))
-            {
-                return await send();
-            }
-
-            system.Put("orders", "k48", null);
-            await send();
-            throw new IOException("cut");
-        };
-        await RequireInterruptionAsync();
-        client.OnBatch = static (_, send) => send();
-        await FailsAsync(BackupError.Rejected, backups.RestoreAsync());
-
-        Assert.Contains("key 'k48' was deleted during the restore, which may have brought it back", backups.Notices);
-    }
-
-    [Fact]
-    public async Task If_the_silos_have_forgotten_the_deletes_the_restore_says_so_and_writes_all_missing_keys()
-    {
-        await InterruptAsync();
-        system.Put("orders", "k10", null);
-        system.ForgetChanges();
-        await backups.RestoreAsync();
-        Assert.Contains("orders: the restore cannot check for all concurrent deletes", backups.Notices);
-        Assert.Equal(saved, system.StateOf("orders"));
-    }
-
-    [Theory]
-    [InlineData("a")]
-    [InlineData("k48")]
-    [InlineData("z")]
-    public async Task A_key_of_somebody_else_stays_and_ends_the_restore(string key)
-    {
-        await InterruptAsync();
-        system.Put("orders", key, "theirs");
-        var failure = await FailsAsync(BackupError.Rejected, backups.RestoreAsync());
-
-        Assert.Equal("theirs", system.StateOf("orders")[key]);
-        Assert.Matches($"somebody else has written key '{key}'.* Overwrite .* only these keyspaces: orders", failure.Message);
-    }
-
-    [Theory]
-    [InlineData("carts", "cart", false)]
-    [InlineData("carts", "cart", true)]
-    [InlineData("orders", "k11", false)]
-    [InlineData("orders", "k11", true)]
-    [InlineData("orders", "k48", true)]
-    public async Task A_write_during_the_restore_is_kept_and_named_and_the_rest_is_restored(string keyspace, string key, bool isResumed)
-    {
-        var interrupts = isResumed;
-        client.OnBatch = (batch, send) =>
-        {
-            var keys = batch.Then.Select(static put => Encoding.UTF8.GetString(put.Key.Span)).ToArray();
-            if (interrupts && keys.Contains("k48"))
-            {
-                throw new IOException("cut");
-            }
-
-            if (keys.Contains(key) && !system.StateOf(keyspace).ContainsKey(key))
-            {
-                system.Put(keyspace, key, "paid");
-            }
-
-            return send();
-        };
-        if (isResumed)
-        {
-            await RequireInterruptionAsync();
-            interrupts = false;
-        }
-
-        var failure = await FailsAsync(BackupError.Rejected, backups.RestoreAsync());
-
-        Assert.Equal("paid", system.StateOf(keyspace)[key]);
-        Assert.Contains($"somebody else has written key '{key}' of keyspace '{keyspace}'", failure.Message);
-        Assert.Equal(1, backups.Restored.Single(one => one.Name == keyspace).Kept);
-        Assert.Equal(saved.Where(one => one.Key != key), system.StateOf("orders").Where(one => one.Key != key));
-        Assert.Equal(100_000, (await system.ListKeyspacesAsync())!.Single(static one => one.Name == "orders").MaxValueBytes);
-    }
-
-    [Fact]
-    public async Task A_write_whose_response_was_lost_is_not_mistaken_for_that_of_a_client()
-    {
-        client.OnBatch = static async (_, send) => await send() switch
-        {
-            AppliedBatch { Succeeded: true } => new Unknown("lost"),
+            AppliedBatch { Succeeded: true } when Interlocked.Increment(ref lost) <= 3 => new Unknown("lost"),
             var other => other,
         };
         Assert.Equal(41, (await backups.RestoreAsync()).Keyspaces[^1].Written);
@@ -204,9 +117,10 @@ public sealed class ResumedRestoreTests : IAsyncLifetime, IDisposable
     {
         await InterruptAsync();
         time.Advance(TimeSpan.FromSeconds(1));
-        await (isBackupNew ? backups.CreateAsync() : CreateAgainAsync());
+        await (isBackupNew ? backups.CreateAsync(new() { Keyspaces = ["carts"] }) : CreateAgainAsync());
         system.Put("orders", "k10", saved["k10"]);
-        Assert.Contains("has keys, so nothing was written", (await FailsAsync(BackupError.Rejected, backups.RestoreAsync())).Message);
+        var options = isBackupNew ? new RestoreOptions { NewName = "orders" } : new();
+        Assert.Contains("has keys, so nothing", (await FailsAsync(BackupError.Rejected, backups.RestoreAsync(options))).Message);
     }
 
     [Fact]
@@ -262,24 +176,19 @@ public sealed class ResumedRestoreTests : IAsyncLifetime, IDisposable
         Assert.Contains("No checkpoint can be kept", backups.Notices);
     }
 
-    [Theory]
-    [InlineData("restore-checkpoint.txt", false)]
-    [InlineData("restore-checkpoint-2.txt", true)]
+    [Fact]
     [Trait("Check", "true")]
-    public void The_checkpoint_keeps_its_format_and_a_damaged_one_is_none(string golden, bool hasPosition)
+    public void The_checkpoint_keeps_its_format_and_a_damaged_one_is_none()
     {
         var work = new BackupWork(system, backups.Folder, default, new(null, time), new(null, Assert.Fail, time), time, new());
         var checkpoints = new RestoreCheckpoints(work, state.Path, "restore");
         var keyspace = new KeyspaceDescriptor("orders", 8, default) { FirstIndex = 7 };
-        var checkpoint = new RestoreCheckpoint(true, false, 12, 3456, 78)
-        {
-            Position = hasPosition ? WatchToken.OfAllShards("orders", [new(9), new(10)]).ToString() : null,
-        };
+        var checkpoint = new RestoreCheckpoint(true, false, 12, 3456, 78);
         checkpoints.Save(keyspace, checkpoint);
         Assert.Equal(checkpoint, checkpoints.Read(keyspace));
         var path = Assert.Single(Checkpoints);
         Assert.Equal(
-            File.ReadAllText(Repository.PathOf("tests", "MultiDc.Backup.Tests", "Backups", golden)),
+            File.ReadAllText(Repository.PathOf("tests", "MultiDc.Backup.Tests", "Backups", "restore-checkpoint.txt")),
             $"{Path.GetFileName(path)}\n{File.ReadAllText(path)}");
 
         var (bytes, random) = (File.ReadAllBytes(path), new Random(1));

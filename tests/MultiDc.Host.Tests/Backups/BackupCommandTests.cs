@@ -127,7 +127,20 @@ public sealed class BackupCommandTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task The_same_command_resumes_a_restore_and_reports_what_others_wrote()
+    public async Task An_operator_can_give_up_an_interrupted_restore()
+    {
+        await run.DoAsync("create");
+        Put("wrong", "order/1");
+        client.OnBatch = static (_, _) => throw new IOException("cut");
+        Assert.Contains("'multidc keyspace alter orders --end-restore'", (await run.RunAsync("restore", "--overwrite")).Error);
+
+        await run.FollowAsync(["multidc", "keyspace", "alter", "orders", "--end-restore"], 0);
+
+        Assert.Equal("wrong", await system.Keyspace("orders").GetStringAsync("order/1"));
+    }
+
+    [Fact]
+    public async Task The_same_command_resumes_a_restore_and_opens_its_keyspace()
     {
         await run.DoAsync("create");
         await system.DropKeyspaceAsync("orders");
@@ -135,16 +148,12 @@ public sealed class BackupCommandTests : IAsyncLifetime, IDisposable
         client.OnBatch = static (_, _) => throw new IOException("cut");
         Assert.Contains("To continue, rerun the command. ", (await run.RunAsync("restore")).Error);
         Assert.Single(Directory.GetFiles(files.Path, "*", SearchOption.AllDirectories));
-        client.OnBatch = (_, send) =>
-        {
-            Put("paid", "order/1");
-            return send();
-        };
+        Assert.True((await system.ListKeyspacesAsync())!.Single().IsRestoring);
+        client.OnBatch = static (_, send) => send();
 
-        var (exitCode, output, _) = await run.RunAsync("restore");
+        Assert.Contains("keyspace orders is as in backup", await run.DoAsync("restore"));
 
-        Assert.Equal(3, exitCode);
-        Assert.Contains("except for 1 key that others wrote", output);
+        Assert.False((await system.ListKeyspacesAsync())!.Single().IsRestoring);
     }
 
     [Theory]

@@ -25,7 +25,6 @@ public sealed class ApplicationTests
 
     private static readonly Dictionary<string, (SystemFacts Facts, bool IsAlwaysShown)> Mistakes = new()
     {
-        ["has its cluster membership in keyspace orders"] = (With(Shop with { HasMembership = true }), true),
         ["A restore would leave that state out"] =
             (With(Shop with { Keyspace = Orders with { Purpose = KeyspacePurpose.Membership } }), true),
         ["which has no transactions"] = (With(Shop with { Keyspace = Orders with { HasTransactions = false } }), true),

@@ -1,5 +1,6 @@
 using MultiDc.Host.Doctor;
 using MultiDc.Host.Web;
+using MultiDc.OrleansProviders.GlobalGrains.Records;
 using MultiDc.OrleansProviders.Queries.Operations;
 
 namespace MultiDc.Host.Tests.Doctor;
@@ -9,9 +10,11 @@ public sealed class ConsoleDoctorTests
     [Fact]
     public void A_visitor_who_may_not_read_keys_learns_none_and_is_told_which_checks_are_missing()
     {
+        var turnedOff = new ApplicationView(
+            GlobalSettings.Default with { Off = ["*"] }, 1, [new("1", "eu", "a", "b", "c")], new Dictionary<string, SiloReport>());
         var facts = SampleFacts.Healthy.Without(SampleFacts.West) with
         {
-            Applications = [new("secret", SampleFacts.Healthy.Ring!.Keyspaces[0]) { HasMembership = true }],
+            Applications = [new("secret", SampleFacts.Healthy.Ring!.Keyspaces[0]) { View = turnedOff }],
             Indexes = [Unused("secret")],
             Unchecked = [new(Check.Indexes, "application secret in keyspace orders: no answer"), new(Check.Redis, "no configuration")],
         };

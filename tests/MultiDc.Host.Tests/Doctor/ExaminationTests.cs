@@ -40,6 +40,9 @@ public sealed partial class ExaminationTests
         ["backup keys differ"] = (WithBackupKeys(["k1"], ["k2"]), "Critical backups", "keys that other silos lack", "KeyFiles"),
         ["a key rotation is unfinished"] = (WithBackupKeys(["k2", "k1"], ["k1", "k2"]), "Warning backups", "k2 on east", "rotation"),
         ["a token has no role"] = (Healthy with { Tokens = Tokens }, "Warning access", "user 'bob'", "token revoke 00000000000b"),
+        ["a restore is unfinished"] = (
+            Healthy with { Ring = Healthy.Ring!.WithChange(Healthy.Ring.Keyspaces[0].Name, new() { Restore = "1" }) },
+            "Critical shards", "until its restore has ended", "--end-restore"),
         ["redis writes nothing"] = (Healthy with { Redis = Redis with { AppendsOnly = false } },
             "Critical redis", "loses the membership table when it restarts", "redis-cli -h 10.1.0.9 -p 6379 config set appendonly yes"),
         ["redis writes snapshots"] = (Healthy with { Redis = Redis with { AppendsOnly = false, Snapshots = "900 1" } },

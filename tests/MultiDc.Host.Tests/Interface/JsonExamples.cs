@@ -92,6 +92,7 @@ internal static class JsonExamples
                 Survives = SurvivalGoal.Silo,
                 HasTransactions = true,
                 HasFollowerCommits = true,
+                Restore = "1",
             },
             KeyspaceDescriptor.OfRegisters("r", [new("dc1")]) with { AcceptorGeneration = 2, NextAcceptors = new(3, [new("dc2")]) },
         ];

@@ -87,7 +87,7 @@ public sealed class ApplicationSetupTests(SetupCluster system) : IClassFixture<S
     }
 
     [Fact]
-    public async Task A_restore_leaves_declared_membership_out_and_warns_of_other_tables()
+    public async Task A_restore_leaves_membership_out_in_any_keyspace()
     {
         const string Table = "bank/clusters/{bank-eu}/table";
         await RunAsync(0, "keyspace", "create", "declared", "--shards", "1", "--purpose", "membership");
@@ -99,12 +99,12 @@ public sealed class ApplicationSetupTests(SetupCluster system) : IClassFixture<S
 
         Assert.Contains("no keys are restored", await RunAsync(0, "backup", "restore", folder.Path, "-k", "declared", "--as", "copy"));
         await RunAsync(0, "backup", "restore", folder.Path, "-k", "declared", "--overwrite");
-        Assert.Contains("membership tables", await RunAsync(0, "backup", "restore", folder.Path, "-k", "plain", "--as", "old"));
+        await RunAsync(0, "backup", "restore", folder.Path, "-k", "plain", "--as", "old");
 
         Assert.Equal(KeyspacePurpose.Membership, Assert.Single(await KeyspacesAsync("copy")).Purpose);
         await RunAsync(1, "get", Table, "-k", "copy");
         Assert.Contains("newer", await RunAsync(0, "get", Table, "-k", "declared"));
-        await RunAsync(0, "get", Table, "-k", "old");
+        await RunAsync(1, "get", Table, "-k", "old");
     }
 
     [Theory]
@@ -131,7 +131,6 @@ public sealed class ApplicationSetupTests(SetupCluster system) : IClassFixture<S
 
         var output = await RunAsync(8, "doctor", "--production");
 
-        Assert.Contains("warning: Application post has its cluster membership in keyspace mixed", output);
         Assert.Contains("warning: Application post has streams in keyspace mixed", output);
         Assert.Contains("warning: No silo writes backups", output);
     }

@@ -87,7 +87,7 @@ public sealed class DataBrowserTests(BrowsedCluster shared) : IClassFixture<Brow
             """[{"name":"eu","datacenter":null,"state":"open","silos":1,"grains":3},"""
             + """{"name":"us","datacenter":null,"state":"lost","silos":1,"grains":0}]""",
             status["clusters"]!.ToJsonString());
-        Assert.Contains("has its cluster membership in keyspace default", $"{Assert.Single(status["warnings"]!.AsArray())!["text"]}");
+        Assert.Empty(status["warnings"]!.AsArray());
         Assert.Equal(
             """[{"id":"cart/a/b","owner":{"cluster":"eu","datacenter":null,"silo":"a"},"writes":2,"tag":"{cart/a%2Fb}","""
             + """

@@ -14,6 +14,23 @@ namespace MultiDc.OrleansProviders.Tests.GlobalGrains;
 public sealed class RealStoreTests(ITestOutputHelper output)
 {
     [Fact]
+    public async Task After_a_restore_the_next_call_returns_the_restored_state_in_both_clusters()
+    {
+        await using var cluster = await MultiDcTestCluster.StartAsync(new() { ShardCount = 2, Witnesses = ["dc3"] });
+        var shop = await cluster.StartApplicationAsync("shop", static silo => AddGrains(silo, static _ => "dc2"));
+        using var folder = new TemporaryFolder();
+        var backups = new Backup.BackupRepository(folder.Path);
+        ITallyGrain[] tallies = [.. new[] { "dc1", "dc2" }.Select(datacenter => shop.GrainsIn(datacenter).GetGrain<ITallyGrain>("ada"))];
+        await tallies[0].AddAsync();
+        await backups.CreateAsync(cluster.Client);
+        Assert.Equal(2, await tallies[1].AddAsync());
+
+        await backups.RestoreAsync(cluster.Client, new() { Overwrite = true });
+
+        Assert.Equal((1, 1), (await tallies[0].GetAsync(), await tallies[1].GetAsync()));
+    }
+
+    [Fact]
     public async Task The_clusters_of_a_test_are_drained_cut_killed_and_restarted()
     {
         await using var cluster = await MultiDcTestCluster.StartAsync(new() { ShardCount = 2 });

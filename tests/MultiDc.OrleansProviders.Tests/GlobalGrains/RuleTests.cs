@@ -182,6 +182,15 @@ public sealed class RuleTests : ProviderTests
             $"{OriginalCaller.Key} {Convert.ToHexString(serializer.SerializeToArray(OriginalCaller.ClaimOf(Given.Ada, Given.Ada)))}",
             Line(keys.GlobalSettings, GlobalSettings.Default with { Off = GlobalSettings.ListOff(["cart"], ["stock"]) }),
             Line(keys.RunningSilo(Guid.Empty), new RunningSilo("eu", Record.Address, "web-1", ["cart"], ["near"], IsAdmitted: true)),
+            Line($"{keys.AllHolds}9", new RestoreHold(["{cart/ada}", "{order/"], ["{cart/ada}"])),
+            Line(keys.SiloStatus("7"), new SiloReport(12, 0, null)
+            {
+                Classes = new([], [], [], new Dictionary<string, ushort>())
+                {
+                    Keyspaces = new Dictionary<string, string[]> { ["shop"] = ["near"] },
+                },
+                Holds = ["9"],
+            }),
         ];
         var file = Repository.PathOf("tests/MultiDc.OrleansProviders.Tests/Formats/global-grains-1-extended.txt");
         if (Environment.GetEnvironmentVariable("MULTIDC_REWRITE") == "1")

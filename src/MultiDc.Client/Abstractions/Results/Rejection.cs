@@ -31,7 +31,7 @@ public enum RejectionReason
     /// <summary>The datacenter does not exist.</summary>
     UnknownDatacenter = 8,
 
-    /// <summary>The replica is starting, or its group expects another store.</summary>
+    /// <summary>The replica is starting, its group expects another store, or the keyspace is being restored.</summary>
     NotReady = 9,
 
     /// <summary>No leader served the request within its time limit.</summary>

@@ -48,6 +48,20 @@ public sealed record KeyspaceChange
     [Id(9)]
     public KeyspacePurpose? Purpose { get; init; }
 
+    /// <summary>
+    /// True gives up an unfinished restore. The keyspace then serves all clients again, with whatever that restore has written so far.
+    /// </summary>
+    [Id(10)]
+    public bool EndsRestore { get; init; }
+
+    /// <summary>The id of a restore that closes the keyspace. With <see cref="EndsRestore"/>, only this restore is ended.</summary>
+    [Id(11)]
+    internal string? Restore { get; init; }
+
+    /// <summary>True if it changes nothing but <see cref="KeyspaceDescriptor.IsRestoring"/>.</summary>
+    internal bool IsOnlyOfRestore =>
+        (EndsRestore || Restore is not null) && this == new KeyspaceChange { EndsRestore = EndsRestore, Restore = Restore };
+
     /// <summary>The keyspace with the change.</summary>
     public KeyspaceDescriptor ApplyTo(KeyspaceDescriptor keyspace) => (keyspace ?? throw new ArgumentNullException(nameof(keyspace))) with
     {
@@ -63,5 +77,16 @@ public sealed record KeyspaceChange
         HasTransactions = keyspace.HasTransactions || TurnsTransactionsOn,
         HasFollowerCommits = FollowerCommits ?? keyspace.HasFollowerCommits,
         Purpose = Purpose ?? keyspace.Purpose,
+        Restore = RestoreAfter(keyspace.Restore),
     };
+
+    private string? RestoreAfter(string? present)
+    {
+        if (!EndsRestore)
+        {
+            return Restore ?? present;
+        }
+
+        return Restore is null || Restore == present ? null : present;
+    }
 }

@@ -156,6 +156,17 @@ public sealed partial record KeyspaceDescriptor(
     [Id(30), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public KeyspacePurpose? Purpose { get; init; }
 
+    /// <summary>
+    /// True from the start of a restore of the whole keyspace until its end, also if it was interrupted. Meanwhile, other clients get
+    /// <see cref="RejectionReason.NotReady"/>. Their locks and leases are still served.
+    /// </summary>
+    [JsonIgnore]
+    public bool IsRestoring => Restore is not null;
+
+    /// <summary>The id of the restore that has closed the keyspace. Null if it is open. Equality ignores it.</summary>
+    [Id(31)]
+    internal string? Restore { get; init; }
+
     /// <summary>With registers: one hidden group for each of <see cref="Datacenters"/>, with one shard and one replica.</summary>
     internal ImmutableArray<KeyspaceDescriptor> Acceptors
     {

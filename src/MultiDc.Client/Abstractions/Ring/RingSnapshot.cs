@@ -199,7 +199,7 @@ public sealed partial record RingSnapshot(
             : this;
 
     private RingSnapshot With(KeyspaceDescriptor present, KeyspaceDescriptor next) =>
-        next.Equals(present) && next.LeaderPolicy == present.LeaderPolicy ? this
+        next.Equals(present) && next.LeaderPolicy == present.LeaderPolicy && next.Restore == present.Restore ? this
         : present.Equals(RingShard) ? this with { Version = Next, RingShard = next }
         : this with { Version = Next, Keyspaces = Keyspaces.Replace(present, next) };
 

@@ -12,7 +12,8 @@ namespace MultiDc.Ring;
 /// <c>firstIndex</c> and <c>droppedFirstIndex</c>, because a silo that ignored them would found replicas with another log. Format 8 adds
 /// <c>acceptorGeneration</c>, which marks a keyspace of registers, and <c>nextAcceptors</c>. Format 9 adds <c>transactions</c>.
 /// Format 10 adds <c>split</c> and <c>ancestors</c>, and is the only one that is written. Members can have a <c>protocol</c> in any format,
-/// keyspaces a <c>leaderPolicy</c>, <c>followerCommits</c> and <c>purpose</c>, and the ring a <c>founding</c> and <c>replaced</c>.
+/// keyspaces a <c>leaderPolicy</c>, <c>followerCommits</c>, <c>purpose</c> and <c>restore</c>, and the ring a <c>founding</c> and
+/// <c>replaced</c>.
 /// </remarks>
 public static class RingSnapshotJson
 {
@@ -129,7 +130,8 @@ public static class RingSnapshotJson
             k.Ancestors.IsEmpty ? null : [.. k.Ancestors],
             k.WasSplit ? true : null,
             k.HasFollowerCommits ? true : null,
-            KeyspacePurposes.NameOf(k.Purpose));
+            KeyspacePurposes.NameOf(k.Purpose),
+            k.Restore);
 
     private static KeyspaceDescriptor FromStored(StoredKeyspace k) => new KeyspaceDescriptor(
         k.Name, k.ShardCount, [.. k.Datacenters.Select(static d => new DatacenterId(d))], [.. (k.Witnesses ?? []).Select(static d => new DatacenterId(d))])
@@ -154,6 +156,7 @@ public static class RingSnapshotJson
         HasTransactions = k.Transactions ?? false,
         HasFollowerCommits = k.FollowerCommits ?? false,
         Purpose = KeyspacePurposes.Find(k.Purpose),
+        Restore = k.Restore,
         HasRegisters = k.AcceptorGeneration is not null,
         AcceptorGeneration = k.AcceptorGeneration ?? 0,
         NextAcceptors = k.NextAcceptors is { } next
@@ -232,7 +235,7 @@ public static class RingSnapshotJson
         int[]? Replicas = null, int[]? ReplicasAfter = null, ulong? ReplicasChange = null, ulong? FirstIndex = null,
         ulong? AcceptorGeneration = null, StoredAcceptors? NextAcceptors = null, bool? Transactions = null, string? LeaderPolicy = null,
         long? SplitAtBytes = null, KeyspaceSplit? Split = null, Ancestor[]? Ancestors = null, bool? WasSplit = null,
-        bool? FollowerCommits = null, string? Purpose = null);
+        bool? FollowerCommits = null, string? Purpose = null, string? Restore = null);
 }
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]

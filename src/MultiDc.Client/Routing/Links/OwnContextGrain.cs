@@ -89,5 +89,5 @@ internal class OwnContextGrain : DispatchProxy
         return typeof(Task).GetMethod(nameof(Task.FromResult))!.MakeGenericMethod(returned.GenericTypeArguments).Invoke(null, [reply]);
     }
 
-    private static bool IsForeign(string key) => key is not (IAccessGrain.TicketKey or SiloKey or ClientKey);
+    private static bool IsForeign(string key) => key is not (IAccessGrain.TicketKey or SiloKey or ClientKey or RestorePass.ContextKey);
 }

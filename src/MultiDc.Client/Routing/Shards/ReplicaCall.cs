@@ -27,12 +27,13 @@ internal readonly record struct ReplicaCall(
     public bool AllowsFollower { get; init; }
 
     /// <summary>Writes, together with others.</summary>
-    public Task<WriteResult> WriteAsync(WriteRequest request) => IsAlone || OperationLimits.BytesOf(request.Operation) >= LargeWriteBytes
+    public Task<WriteResult> WriteAsync(WriteRequest request) =>
+        IsAlone || RestorePass.IsShown || OperationLimits.BytesOf(request.Operation) >= LargeWriteBytes
         ? Batchers.WriteAloneAsync(Grain, request).WaitAsync(Lost)
         : Way?.Writes.AskAsync(this, request) ?? Batchers.Writes.AskAsync(Grain, request, Timeout, Lost);
 
     /// <summary>Reads one key linearizably, together with others.</summary>
-    public Task<ReadResult> ReadAsync(ReadRequest request) => IsAlone
+    public Task<ReadResult> ReadAsync(ReadRequest request) => IsAlone || RestorePass.IsShown
         ? Batchers.ReadAloneAsync(Grain, request).WaitAsync(Lost)
         : Way?.Reads.AskAsync(this, request) ?? Batchers.Reads.AskAsync(Grain, request, Timeout, Lost);
 }

@@ -154,7 +154,8 @@ internal sealed partial class ShardRouter
         {
             var end = await request.RunAsync(send, static reply => Verdict.OfLeaderRead(RejectionOf(reply))).ConfigureAwait(false);
             var last = end.Reply ?? refuse(end.ReadResultWithoutReply);
-            if (RejectionOf(last) is { } rejection && Verdict.OfLeaderRead(rejection).Action == AttemptAction.TryNext)
+            if (RejectionOf(last) is { } rejection && Verdict.OfLeaderRead(rejection).Action == AttemptAction.TryNext
+                && !RestoreGate.IsClosed(rejection))
             {
                 var detail = request.Missing ?? $"no leader answered within the timeout: {request.Explain(rejection.Detail)}";
                 return span.Tell(refuse(new(request.UnservedReason, detail)));

@@ -174,12 +174,16 @@ internal static class KeyspaceCommand
         var splits = SplitOption();
         var replicas = ReplicasOption();
         var policy = new PolicyOptions();
+        var endRestore = new Option<bool>("--end-restore")
+        {
+            Description = "Give up an interrupted restore. The keyspace serves clients again, with whatever that restore has written.",
+        };
         var command = new Command(
             "alter",
             "Change the settings of a keyspace. Settings that you do not specify stay unchanged. --replicas cannot be combined with other "
             + "settings; follow its progress with 'multidc keyspace show'.")
         {
-            name, shards, splits, replicas, all,
+            name, shards, splits, replicas, all, endRestore,
         };
         policy.AddTo(command);
         command.Validators.Add(result =>
@@ -203,7 +207,7 @@ internal static class KeyspaceCommand
                 throw new CommandException(ExitCode.Rejected, "alter does not change shards. Use 'multidc keyspace split' to add shards");
             }
 
-            var change = policy.ChangeOf(parsed);
+            var change = policy.ChangeOf(parsed) with { EndsRestore = parsed.GetValue(endRestore) };
             if (parsed.GetResult(replicas) is { Implicit: false })
             {
                 return change == new KeyspaceChange() && !policy.SaysTransactionsOff(parsed)

@@ -211,7 +211,7 @@ internal sealed class PlainResultWriter(TextWriter output, TextWriter error, boo
             k.HasRegisters ? "-" : k.ShardCount.ToString(),
             k.HasRegisters ? "registers" : k.Partitioning == Partitioning.Hash ? "hash" : "range",
             string.Join(", ", k.Datacenters.Select(d => k.FullDatacenters.Contains(d) ? Replicas(k, d) : $"{d} (witness)"))
-                + DescribeRebuild(k),
+                + DescribeRebuild(k) + (k.IsRestoring ? " (being restored)" : ""),
             k.PreferredLeaders.IsDefaultOrEmpty ? LeaderPolicies.NameOf(k.LeaderPolicy) ?? "-" : string.Join(", ", k.PreferredLeaders),
             (k.ReadDefault ?? new(ReadLevelKind.Linearizable)).ToString(),
             (k.MaxValueBytes ?? (k.HasRegisters ? RegisterLimits.MaxValueBytes : KeyLimits.MaxValueBytes)).ToString(),

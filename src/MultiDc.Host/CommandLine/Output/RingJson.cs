@@ -162,6 +162,11 @@ internal static class RingJson
             json.WriteBoolean("followerCommits", true);
         }
 
+        if (keyspace.IsRestoring)
+        {
+            json.WriteBoolean("restoring", true);
+        }
+
         if (keyspace.Purpose is { } purpose)
         {
             json.WriteString("purpose", KeyspacePurposes.NameOf(purpose));

@@ -23,7 +23,11 @@ internal readonly record struct Location(SiloRecord? Owner, bool IsInCluster, st
 /// <param name="Grain">The type of the calling grain, if a grain calls.</param>
 /// <param name="IsCommit">True if the call belongs to the commit protocol of a transaction.</param>
 /// <param name="AwaitedBySwitch">The revision of a switch that waits for a grain further up the call chain.</param>
-internal readonly record struct CallSource(GrainType? Grain, bool IsCommit, ulong? AwaitedBySwitch);
+internal readonly record struct CallSource(GrainType? Grain, bool IsCommit, ulong? AwaitedBySwitch)
+{
+    /// <summary>True for the tick of a reminder.</summary>
+    public bool IsTick { get; init; }
+}
 
 /// <summary>What the rules need to know about a call.</summary>
 internal readonly record struct CallFacts(GrainId Target, CallSource Source, VersionNeed? Need);

@@ -11,6 +11,7 @@ namespace MultiDc.OrleansProviders.GlobalGrains.Core;
 internal static class CallRules
 {
     public const string Switching = "global grains are being switched";
+    public const string Restoring = "it is being restored from a backup";
     public const string Withdrawn = "its silo takes no grains, because other clusters could not reach it";
 
     private const int PauseStepMilliseconds = 20;
@@ -24,6 +25,11 @@ internal static class CallRules
     /// <param name="hint">Where it was last found.</param>
     public static bool IsDirect(SiloState state, GrainId grain, bool canRetry, Presence presence, OwnerHint? hint)
     {
+        if (state.View.IsHeld(grain))
+        {
+            return false;
+        }
+
         if (state.StaysOff(grain.Type))
         {
             return true;
@@ -136,6 +142,11 @@ internal static class CallRules
             return new Route.Hold(Switching);
         }
 
+        if (state.IsClosedByHold(grain))
+        {
+            return new Route.Hold(Restoring);
+        }
+
         if (presence == Presence.Leaving)
         {
             return new Route.Hold("it is being deactivated");
@@ -176,16 +187,24 @@ internal static class CallRules
         return (state.Self is null && getsNoLease) || remaining <= 2 * pause ? null : pause;
     }
 
-    private static Route.Hold? FindHold(SiloState state, CallFacts call)
+    private static Route? FindHold(SiloState state, CallFacts call)
     {
         if (state.Self is null)
         {
-            return new(state.DescribeLackOfLease());
+            return new Route.Hold(state.DescribeLackOfLease());
+        }
+
+        // At first, running calls may finish what they have begun.
+        var isOfRunningCall = call.Source.IsCommit || call.Source.Grain is not null;
+        if (isOfRunningCall ? state.IsClosedByHold(call.Target) : state.View.IsHeld(call.Target))
+        {
+            // The restore may delete the reminder. A refused tick is sent again only if the reminder still exists.
+            return call.Source.IsTick ? new Route.Refuse(Restoring) : new Route.Hold(Restoring);
         }
 
         var type = call.Target.Type;
         var isHeld = MaySwitchWaitFor(state, call.Source) ? state.IsClosed(type) : state.View.Settings.IsSwitching(type);
-        return isHeld ? new(Switching) : null;
+        return isHeld ? new Route.Hold(Switching) : null;
     }
 
     private static bool MaySwitchWaitFor(SiloState state, CallSource source)

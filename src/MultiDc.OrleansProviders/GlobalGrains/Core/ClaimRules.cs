@@ -42,6 +42,11 @@ internal static class ClaimRules
             return new Admission.Refused(CallRules.Switching, IsWorthWaiting: !state.IsStopping);
         }
 
+        if (state.IsClosedByHold(grain))
+        {
+            return new Admission.Refused(CallRules.Restoring, IsWorthWaiting: !state.IsStopping);
+        }
+
         if (state.View.Settings.IsOff(grain.Type))
         {
             return new Admission.WithoutClaim();

@@ -7,6 +7,9 @@ internal enum Duty
 {
     None,
 
+    /// <summary>Deactivate the grains that a restore holds, stop admitting them, and confirm that.</summary>
+    Hold,
+
     /// <summary>Deactivate the grains that belong in another cluster, after a drain or when their home is back.</summary>
     MoveGrains,
 
@@ -54,11 +57,16 @@ internal sealed record SiloState(string Cluster, string Address, Func<GrainId, s
     /// <summary>Null unless this silo monitors its links.</summary>
     public LinkReport? Links { get; init; }
 
+    /// <summary>The holds whose grains are not active here, and will not be until the hold ends.</summary>
+    public string[] ConfirmedHolds { get; private init; } = [];
+
     public bool IsDrained => !View.IsOpen(Cluster);
 
     private SwitchProgress? LastSwitch { get; init; }
 
     private ulong ClosedRevision { get; init; }
+
+    private string[] ClosedHolds { get; init; } = [];
 
     private bool HasAdmittedSinceRound { get; init; }
 
@@ -74,6 +82,9 @@ internal sealed record SiloState(string Cluster, string Address, Func<GrainId, s
     public bool IsClosed(GrainType type) => (ClosedRevision == View.Revision && View.Settings.IsSwitching(type))
         || (Contested is not [] && Contested.Contains(GlobalTypes.NameOf(type)) && !View.Settings.IsOff(type));
 
+    /// <summary>True if the grain must not be activated here until a restore has ended.</summary>
+    public bool IsClosedByHold(GrainId grain) => View.Holds.Count > 0 && View.FindHolds(grain).Any(ClosedHolds.Contains);
+
     /// <summary>True if this silo has withdrawn because it is unreachable, and another silo can take its grains of this type.</summary>
     public bool MustGiveUp(GrainType type) =>
         Self is { } self && View.IsWithdrawn(self) && !View.CandidatesFor(type)[Cluster].Contains(self);
@@ -81,7 +92,7 @@ internal sealed record SiloState(string Cluster, string Address, Func<GrainId, s
     /// <summary>True if the type is off and stays so. Orleans alone routes its calls then.</summary>
     public bool StaysOff(GrainType type) => View.Settings.IsOff(type) && View.Settings.WillBeOff(type);
 
-    /// <summary>A switch that began before the lease may end without this silo, which therefore starts closed.</summary>
+    /// <summary>A switch or a restore that began before the lease may go on without this silo, which therefore starts closed.</summary>
     /// <param name="self">The record of the new lease.</param>
     /// <param name="firstView">A view that was read after the lease was granted.</param>
     public SiloState WithLease(SiloRecord self, ApplicationView firstView) => new(Cluster, Address, Home)
@@ -93,6 +104,7 @@ internal sealed record SiloState(string Cluster, string Address, Func<GrainId, s
         Self = self,
         HasHadLease = true,
         ClosedRevision = firstView.Revision,
+        ClosedHolds = [.. firstView.Holds.Keys],
     };
 
     /// <summary>Closes the types of which another silo may have copies until they are off, because a claim would exclude nothing.</summary>
@@ -111,6 +123,11 @@ internal sealed record SiloState(string Cluster, string Address, Func<GrainId, s
     /// <param name="hasGrains">True if the silo had grains at its last report.</param>
     public Duty NextDuty(TimeSpan now, bool hasGrains)
     {
+        if (View.Holds.Keys.Except(ConfirmedHolds).Any())
+        {
+            return Duty.Hold;
+        }
+
         if (View.Settings.Next is null)
         {
             return IsMoveDue(now) || (IsDrained && hasGrains) ? Duty.MoveGrains : Duty.None;
@@ -159,6 +176,10 @@ internal sealed record SiloState(string Cluster, string Address, Func<GrainId, s
     public SiloState Close(ulong revision) => this with { ClosedRevision = revision };
 
     public SiloState ConfirmSwitch(ulong revision) => this with { Seen = revision, Objection = null };
+
+    public SiloState CloseHolds(ApplicationView followed) => this with { ClosedHolds = [.. followed.Holds.Keys] };
+
+    public SiloState ConfirmHolds(ApplicationView followed) => this with { ConfirmedHolds = [.. followed.Holds.Keys] };
 
     // Grains need another place only if the settings, the silos, their classes or their withdrawals change.
     private static string SituationOf(ApplicationView view)

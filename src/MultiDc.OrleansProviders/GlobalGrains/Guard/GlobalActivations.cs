@@ -63,6 +63,9 @@ internal sealed class GlobalActivations(LocalSilo silo, ReadPermits permits, Dea
     /// <summary>Completes when no other silo can use a cached result of the removed activations of these types.</summary>
     public Task RevokeReadsAsync(Func<GrainType, bool> chosen) => permits.RevokeAllAsync(grain => chosen(grain.Type));
 
+    /// <summary>The same for single grains.</summary>
+    public Task RevokeReadsOfAsync(Func<GrainId, bool> chosen) => permits.RevokeAllAsync(chosen);
+
     /// <summary>
     /// A grain that is deactivating receives no calls, so a running call that needs a callback would never end. Each deactivation also
     /// forwards the grain's queued calls, and Orleans rejects a call that it has forwarded twice.

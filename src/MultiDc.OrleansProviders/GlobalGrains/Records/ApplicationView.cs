@@ -37,7 +37,10 @@ internal sealed class ApplicationView(
     /// <summary>The recorded implicit consumers of streams, by their keys.</summary>
     public IReadOnlyDictionary<string, ImplicitConsumer> Consumers { get; private init; } = new Dictionary<string, ImplicitConsumer>();
 
-    /// <summary>The entries of the settings, reports and consumers from which this view was made.</summary>
+    /// <summary>The holds of running restores, by their ids.</summary>
+    public IReadOnlyDictionary<string, RestoreHold> Holds { get; init; } = new Dictionary<string, RestoreHold>();
+
+    /// <summary>The entries of the settings, reports, holds and consumers from which this view was made.</summary>
     public IReadOnlyList<KeyValueEntry> StoredRecords { get; private init; } = [];
 
     /// <summary>The entries of the silos' locks.</summary>
@@ -68,12 +71,19 @@ internal sealed class ApplicationView(
         {
             StoredRecords = records,
             StoredLocks = locks,
+            Holds = records.Where(entry => StoredValue.KeyOf(entry).StartsWith(keys.AllHolds, StringComparison.Ordinal))
+                .ToDictionary(entry => StoredValue.KeyOf(entry)[keys.AllHolds.Length..], StoredValue.JsonOf<RestoreHold>),
             Consumers = records.Where(entry => StoredValue.KeyOf(entry).StartsWith(keys.AllConsumers, StringComparison.Ordinal))
                 .ToDictionary(StoredValue.KeyOf, StoredValue.JsonOf<ImplicitConsumer>),
         };
     }
 
     public static string HolderOf(SiloRecord silo) => Encoding.UTF8.GetString(StoredValue.OfJson(silo));
+
+    /// <summary>True while a restore writes the grain's keys, or is about to.</summary>
+    public bool IsHeld(GrainId grain) => Holds.Count > 0 && FindHolds(grain).Any();
+
+    public IEnumerable<string> FindHolds(GrainId grain) => Holds.Where(hold => hold.Value.Covers(grain)).Select(static hold => hold.Key);
 
     public bool IsOpen(string cluster) => Clusters.Contains(cluster) && !settings.Drained.Contains(cluster);
 

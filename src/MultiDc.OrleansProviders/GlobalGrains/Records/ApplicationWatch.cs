@@ -22,8 +22,12 @@ internal sealed partial class ApplicationWatch(ApplicationRecords records, ILogg
     private volatile TaskCompletionSource changed = NewSignal();
     private long readsBegun;
     private long lastRead;
+    private int endedHolds;
 
     public ApplicationView View => view;
+
+    /// <summary>Grows whenever a restore lets grains continue.</summary>
+    public int EndedHolds => Volatile.Read(ref endedHolds);
 
     /// <summary>Ends with the next view, or when a periodic check has found no reason for one.</summary>
     public Task Refreshed => refreshed.Task;
@@ -38,7 +42,9 @@ internal sealed partial class ApplicationWatch(ApplicationRecords records, ILogg
             if (lastRead <= before)
             {
                 var number = Interlocked.Increment(ref readsBegun);
-                view = await records.ReadAsync(view, cancellationToken).ConfigureAwait(false);
+                var earlier = view;
+                view = await records.ReadAsync(earlier, cancellationToken).ConfigureAwait(false);
+                Interlocked.Add(ref endedHolds, earlier.Holds.Keys.Except(view.Holds.Keys).Count());
                 lastRead = number;
                 Interlocked.Exchange(ref refreshed, NewSignal()).SetResult();
             }

@@ -33,6 +33,10 @@ internal sealed record SiloReport(ulong Seen, int Grains, string? Objection)
     /// <summary>Null in a report that release 0.5.0 or earlier stored.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SiloPlace? Place { get; init; }
+
+    /// <summary>The ids of the holds whose grains it has deactivated. Null if there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string[]? Holds { get; init; }
 }
 
 /// <summary>Where a silo runs, for operators. It repeats the cluster, because a report outlives the silo's lease.</summary>
@@ -48,6 +52,13 @@ internal sealed record SiloClasses(string[] Global, string[] Cluster, string[] S
     /// <summary>The names of the silo's MultiDc stream providers. Null if it has none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string[]? Streams { get; init; }
+
+    /// <summary>
+    /// The keyspaces of its states and reminders, each with the types that are stored there and are not global. Null for a silo of release
+    /// 0.6.0, which obeys no <see cref="RestoreHold"/>.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, string[]>? Keyspaces { get; init; }
 }
 
 /// <summary>A version of a grain class that subscribes to streams with an attribute. The record outlives the class's silos.</summary>

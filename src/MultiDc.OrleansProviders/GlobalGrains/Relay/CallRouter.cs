@@ -32,7 +32,7 @@ internal sealed class CallRouter(
             await PauseAsync(call, number, silo.State.DescribeLackOfLease());
         }
 
-        return silo.State.StaysOff(call.Target.Type);
+        return silo.State.StaysOff(call.Target.Type) && !silo.View.IsHeld(call.Target);
     }
 
     public bool IsDirect(GrainId grain, bool canRetry)

@@ -78,7 +78,10 @@ internal sealed class OutgoingFilter(IServiceProvider services, MessagingOptions
     private static CallSource SourceOf(IOutgoingGrainCallContext context) => new(
         (context.SourceId ?? CallingGrain.Id) is { } source && !source.IsClient() && !source.IsSystemTarget() ? source.Type : null,
         OrleansTypes.IsOfTransactions(context.Request.GetInterfaceType()),
-        RequestContext.Get(SwitchKey) as ulong?);
+        RequestContext.Get(SwitchKey) as ulong?)
+    {
+        IsTick = context.Request.GetInterfaceType() == typeof(IRemindable),
+    };
 
     // During a deployment, a class may exist only in other clusters.
     private bool IsGlobal(GrainType type) => Types.KindOf(type) switch

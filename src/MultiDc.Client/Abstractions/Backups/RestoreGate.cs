@@ -1,0 +1,74 @@
+using System.Text;
+using MultiDc.Grains;
+using MultiDc.Ring;
+
+namespace MultiDc;
+
+/// <summary>
+/// Decides which requests a keyspace serves while it is restored: those of the restore, and those that keep running processes alive. No
+/// restore writes the keys of the latter. All others get <see cref="RejectionReason.NotReady"/>.
+/// </summary>
+internal static class RestoreGate
+{
+    private const string Closed = "is being restored from a backup";
+
+    /// <summary>Why a request for a key or a prefix is not served. Null if it is.</summary>
+    /// <param name="keyspace">The keyspace as the silo knows it. Null if it does not.</param>
+    /// <param name="key">The key or prefix.</param>
+    public static ReadRejected? FindRefusal(KeyspaceDescriptor? keyspace, ReadOnlySpan<byte> key) =>
+        DescribeRefusal(keyspace) is { } why && !StaysOpen(keyspace!, key) ? new(RejectionReason.NotReady, why) : null;
+
+    public static Rejected? FindRefusal(KeyspaceDescriptor? keyspace, WriteOperation operation) =>
+        DescribeRefusal(keyspace) is { } why && !StaysOpen(keyspace!, operation) ? new(RejectionReason.NotReady, why) : null;
+
+    /// <summary>True if the silo that has sent this result knows that the keyspace is being restored.</summary>
+    public static bool IsClosed(ReadResult? result) =>
+        result is ReadRejected { Reason: RejectionReason.NotReady } refusal && refusal.Detail.Contains(Closed, StringComparison.Ordinal);
+
+    private static string? DescribeRefusal(KeyspaceDescriptor? keyspace)
+    {
+        if (keyspace is null)
+        {
+            return null;
+        }
+
+        var shown = RestorePass.Find(keyspace.Name);
+        if (shown == keyspace.Restore || shown == RestorePass.Look)
+        {
+            return null;
+        }
+
+        // A restore must neither write where others are still served, nor go on after somebody has ended it.
+        return shown is not null
+            ? $"keyspace '{keyspace.Name}' is not closed for this restore. Another restore or an operator may have ended it"
+            : $"keyspace '{keyspace.Name}' {Closed}. If that restore was interrupted, run it again";
+    }
+
+    private static bool StaysOpen(KeyspaceDescriptor keyspace, WriteOperation operation) => operation switch
+    {
+        GrantLeaseOperation or KeepAliveOperation or RevokeLeaseOperation => true,
+        BatchOperation batch => batch.Keys.All(key => StaysOpen(keyspace, key.Span)),
+        _ => StaysOpen(keyspace, operation.Key.Span),
+    };
+
+    // The shapes are stored formats of the Orleans providers and of the Consul API.
+    private static bool StaysOpen(KeyspaceDescriptor keyspace, ReadOnlySpan<byte> key)
+    {
+        if (LockKeys.IsKey(key))
+        {
+            return true;
+        }
+
+        if (keyspace.Purpose == KeyspacePurpose.Consul)
+        {
+            return key.StartsWith("session/"u8);
+        }
+
+        return Encoding.UTF8.GetString(key).Split('/') switch
+        {
+            [var application, "global" or "running", var tag, ..] => tag == $"{{{application}}}",
+            [_, "clusters" or "owners", ['{', ..], ..] or [_, "directory", _, _, _] => true,
+            _ => false,
+        };
+    }
+}
