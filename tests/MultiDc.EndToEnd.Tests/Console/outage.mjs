@@ -12,10 +12,16 @@ await withPage('outage', '#/applications/playground-sample', async page => {
   await table(page, 'Stored grains').getByText('order/42').waitFor();
   await table(page, 'Indexes').getByText('Ready').waitFor();
   await verdict.waitFor();
+  await page.locator(`[data-process=${second}][data-state=running]`).waitFor();
 
-  // The second click comes when the button already says Restart.
-  const kill = await button(page, `Kill ${second}`).boundingBox();
-  await page.mouse.dblclick(kill.x + kill.width / 2, kill.y + kill.height / 2, { delay: 150 });
+  // The second half of a double click comes just when the button says Restart.
+  await button(page, `Kill ${second}`).evaluate(kill => new Promise(resolve => {
+    new MutationObserver((_, observer) => {
+      observer.disconnect();
+      resolve(kill.click());
+    }).observe(kill, { attributeFilter: ['data-state'] });
+    kill.click();
+  }));
   await page.locator(`[data-process=${second}][aria-disabled=false]`).waitFor();
   assert.equal((await ask('api/playground')).datacenters.find(one => one.name === second).state, 'killed');
 

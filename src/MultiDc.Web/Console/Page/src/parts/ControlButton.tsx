@@ -4,7 +4,7 @@ import { pause } from '../api/request';
 import { control } from '../state/playground';
 
 // Longer than a double click.
-const restMs = 1_000;
+const restMs = 600;
 
 interface Props {
   action: string;
@@ -21,7 +21,7 @@ export function ControlButton({ action, children, ...attributes }: Props) {
   const press = () => {
     if (isResting) return;
     setResting(true);
-    void Promise.all([control(action), pause(restMs)]).then(() => setResting(false));
+    void control(action).then(() => pause(restMs)).then(() => setResting(false));
   };
   return <button type="button" {...attributes} aria-disabled={isResting} onClick={press}>{children}</button>;
 }
