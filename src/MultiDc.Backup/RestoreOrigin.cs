@@ -25,7 +25,7 @@ internal static class RestoreOrigin
         }
 
         var hasOtherName = target.ClusterId.Length > 0 && target.ClusterId != backup.ClusterId;
-        if (!hasOtherName && await IsOfTargetAsync(work, backup, cancellationToken).ConfigureAwait(false))
+        if (await IsOfTargetAsync(work, backup, hasOtherName, cancellationToken).ConfigureAwait(false))
         {
             return;
         }
@@ -43,13 +43,20 @@ internal static class RestoreOrigin
         work.Progress.Notice($"Backup {both}");
     }
 
-    private static async Task<bool> IsOfTargetAsync(BackupWork work, BackupManifest backup, CancellationToken cancellationToken)
+    private static async Task<bool> IsOfTargetAsync(
+        BackupWork work, BackupManifest backup, bool hasOtherName, CancellationToken cancellationToken)
     {
         var ring = await work.Client.GetRingAsync(cancellationToken).ConfigureAwait(false)
             ?? throw new BackupException(BackupError.Unavailable, "no datacenter returned its keyspaces");
-        if (backup.Identity is not null || SystemFacts.IdentityOf(ring) is null)
+        var identity = SystemFacts.IdentityOf(ring);
+        if (backup.Identity is not null)
         {
-            return backup.Identity == SystemFacts.IdentityOf(ring);
+            return backup.Identity == identity;
+        }
+
+        if (hasOtherName || identity is null)
+        {
+            return !hasOtherName;
         }
 
         foreach (var saved in backup.Keyspaces)
