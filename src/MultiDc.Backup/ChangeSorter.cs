@@ -1,8 +1,9 @@
 using System.Buffers;
+using MultiDc.Client.Files;
 
 namespace MultiDc.Backup;
 
-/// <summary>Finds the last change of each key. What does not fit into memory goes to sorted runs, which are merged once.</summary>
+/// <summary>Finds the last change of each key. What does not fit into memory goes to sorted runs.</summary>
 /// <param name="folder">For the files of the runs.</param>
 /// <param name="memoryBytes">About how much to keep in memory.</param>
 internal sealed class ChangeSorter(string folder, long memoryBytes = ChangeSorter.UsualMemoryBytes) : IDisposable
@@ -12,8 +13,11 @@ internal sealed class ChangeSorter(string folder, long memoryBytes = ChangeSorte
     // What the dictionary needs for an entry.
     private const int OverheadBytes = 192;
 
+    private static readonly Comparer<BackupEntry> NewestFirst = Comparer<BackupEntry>.Create(static (one, other) =>
+        one.Key.Span.SequenceCompareTo(other.Key.Span) is not 0 and var order ? order : other.Revision.CompareTo(one.Revision));
+
     private readonly Dictionary<ReadOnlyMemory<byte>, BackupEntry> last = new(KeyEquality.Instance);
-    private readonly List<FileStream> runs = [];
+    private readonly SortedRuns<BackupEntry> runs = new(NewestFirst, FormatIn(folder), folder);
     private long bytes;
 
     /// <summary>Changes may come in any order.</summary>
@@ -31,7 +35,9 @@ internal sealed class ChangeSorter(string folder, long memoryBytes = ChangeSorte
         last.Add(own.Key, own);
         if (bytes > memoryBytes)
         {
-            WriteRun();
+            runs.Add(last.Values);
+            last.Clear();
+            bytes = 0;
         }
     }
 
@@ -39,57 +45,31 @@ internal sealed class ChangeSorter(string folder, long memoryBytes = ChangeSorte
     /// <exception cref="BackupDamagedException">The disk has changed a run.</exception>
     public IEnumerable<BackupEntry> Read()
     {
-        var heads = new PriorityQueue<IEnumerator<BackupEntry>, BackupEntry>(Comparer<BackupEntry>.Create(static (one, other) =>
-            one.Key.Span.SequenceCompareTo(other.Key.Span) is not 0 and var order ? order : other.Revision.CompareTo(one.Revision)));
-        foreach (var run in runs.Select(ReadRun).Append(Sort()))
-        {
-            Advance(run.GetEnumerator());
-        }
-
-        for (ReadOnlyMemory<byte> before = default; heads.TryDequeue(out var run, out var entry); before = entry.Key)
+        ReadOnlyMemory<byte> before = default;
+        foreach (var entry in runs.Read(last.Values))
         {
             if (!entry.Key.Span.SequenceEqual(before.Span))
             {
                 yield return entry;
             }
 
-            Advance(run);
-        }
-
-        void Advance(IEnumerator<BackupEntry> run)
-        {
-            if (run.MoveNext())
-            {
-                heads.Enqueue(run, run.Current);
-            }
+            before = entry.Key;
         }
     }
 
-    public void Dispose() => runs.ForEach(static run => run.Dispose());
+    public void Dispose() => runs.Dispose();
 
-    private static IEnumerable<BackupEntry> ReadRun(FileStream run)
+    private static SpillFormat<BackupEntry> FormatIn(string folder)
     {
-        run.Position = 0;
-        for (var length = run.Length; run.Position < length;)
-        {
-            yield return EntryCodec.Read(run) ?? throw new BackupDamagedException($"the disk has changed the temporary file {run.Name}");
-        }
-    }
-
-    private IEnumerable<BackupEntry> Sort() => last.Values.OrderBy(static entry => entry.Key, KeyEquality.Instance);
-
-    private void WriteRun()
-    {
-        runs.Add(TemporaryFile.Open(folder));
         var encoded = new ArrayBufferWriter<byte>();
-        foreach (var entry in Sort())
-        {
-            EntryCodec.Write(encoded, entry);
-            runs[^1].Write(encoded.WrittenSpan);
-            encoded.ResetWrittenCount();
-        }
-
-        last.Clear();
-        bytes = 0;
+        return new(
+            (writer, entry) =>
+            {
+                encoded.ResetWrittenCount();
+                EntryCodec.Write(encoded, entry);
+                writer.Write(encoded.WrittenSpan);
+            },
+            reader => EntryCodec.Read(reader.BaseStream)
+                ?? throw new BackupDamagedException($"the disk has changed a temporary file in {folder}"));
     }
 }

@@ -28,7 +28,7 @@ internal static class PatientScan
         {
             var keys = after is null ? range : KeyInterval.Between((byte[])[.. after, 0], range.Before);
             await using var found = (atLeast is null
-                    ? work.Client.ScanRangeAsync(keyspace, keys, false, work.Timeout, cancellationToken)
+                    ? work.Client.ScanPagedAsync(keyspace, keys, false, work.Timeout, cancellationToken)
                     : work.Client.ScanAtLeastAsync(keyspace, keys, atLeast, work.Timeout, cancellationToken))
                 .GetAsyncEnumerator(cancellationToken);
             while (true)

@@ -60,8 +60,10 @@ internal sealed class CutSearch(
             {
                 return KeyspaceCut.Refused(
                     RejectionReason.Overloaded,
-                    "keys keep changing, so a consistent snapshot must pause the keyspace's writes for a moment. Allow that with "
-                        + $"{nameof(SnapshotOptions)}.{nameof(SnapshotOptions.MayPauseWrites)} or --may-pause-writes, or try again later");
+                    "keys keep changing, so a snapshot of one instant must pause the keyspace's writes for a moment. Allow that with "
+                        + $"{nameof(SnapshotOptions)}.{nameof(SnapshotOptions.MayPauseWrites)} or --may-pause-writes. To load the keys and "
+                        + $"watch them without a pause, set {nameof(SnapshotOptions.RequireOneInstant)} to false, or use 'multidc scan "
+                        + "--for-watch'");
             }
 
             await Task.Delay(backoff.Next(), time, cancellationToken).ConfigureAwait(false);
@@ -204,7 +206,13 @@ internal sealed class CutSearch(
             return (new(TokensOf(looks), between), looks);
         }
 
-        return (earlier is not null && Cut.IsExact(earlier, looks) ? new(TokensOf(earlier), between) : null, looks);
+        if (earlier is null || !Cut.IsExact(earlier, looks))
+        {
+            return (null, looks);
+        }
+
+        var lastChanges = TokensOf(Array.ConvertAll(looks, static look => look with { Revision = look.UnchangedSince!.Value }));
+        return (new(TokensOf(earlier), between) { LastChanges = lastChanges }, looks);
     }
 
     private Task<ScanReply[]> AskAllAsync(CutStep step, ScanReply[]? earlier, TimeSpan timeout, CancellationToken cancellationToken) =>

@@ -99,6 +99,12 @@ public abstract class DelegatingMultiDcClient : IMultiDcClient, IBindableClient
         Inner.ScanRangeAsync(keyspace, keys, backwards, timeout, cancellationToken);
 
     /// <inheritdoc/>
+    public virtual IAsyncEnumerable<KeyValueEntry> ScanPagedAsync(
+        string keyspace, KeyInterval keys, bool backwards = false, TimeSpan? timeout = null,
+        CancellationToken cancellationToken = default) =>
+        Inner.ScanPagedAsync(keyspace, keys, backwards, timeout, cancellationToken);
+
+    /// <inheritdoc/>
     public virtual IAsyncEnumerable<KeyValueEntry> ScanAtLeastAsync(
         string keyspace, KeyInterval keys, WatchToken atLeast, TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
         Inner.ScanAtLeastAsync(keyspace, keys, atLeast, timeout, cancellationToken);
@@ -202,13 +208,13 @@ public abstract class DelegatingMultiDcClient : IMultiDcClient, IBindableClient
     protected abstract IMultiDcClient Wrap(IMultiDcClient inner);
 
     /// <summary>
-    /// Deletes a range through this wrapper's <see cref="ScanRangeAsync"/> and <see cref="DeleteAsync"/>. Call it from an override of
+    /// Deletes a range through this wrapper's <see cref="ScanPagedAsync"/> and <see cref="DeleteAsync"/>. Call it from an override of
     /// <see cref="DeleteRangeAsync"/> if the wrapper must see each deletion. It is slower, because it reads values and sends no batches.
     /// </summary>
     protected Task<DeletedKeys> DeleteKeyByKeyAsync(
         string keyspace, KeyInterval keys, TimeSpan? timeout, CancellationToken cancellationToken)
     {
-        var entries = ScanRangeAsync(keyspace, keys, false, timeout, cancellationToken);
+        var entries = ScanPagedAsync(keyspace, keys, false, timeout, cancellationToken);
         return RangeDeletion.DeleteAsync(this, keyspace, entries, timeout, cancellationToken);
     }
 }

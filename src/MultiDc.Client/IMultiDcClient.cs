@@ -129,17 +129,18 @@ public interface IMultiDcClient
     Task<LeaseReply> GetLeaseAsync(string keyspace, ReadOnlyMemory<byte> key, LeaseId lease, TimeSpan? timeout = null, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Returns all entries with a prefix, in key order. Each page of each shard is a linearizable read, but the whole scan is not a
-    /// snapshot: entries that are written during the scan may be missing. For a snapshot, use <see cref="ReadSnapshotAsync"/>. A prefix
-    /// with a whole <c>{tag}</c> asks only one shard.
+    /// Returns all entries with a prefix, in key order. They contain every write that was acknowledged before the scan, and each batch
+    /// and transaction completely or not at all. A prefix with a whole <c>{tag}</c> asks only one shard.
     /// </summary>
+    /// <remarks>
+    /// The scan reads all entries before it returns the first, and keeps them in a temporary file if they exceed 16 MiB. If you need only
+    /// the first entries, use <see cref="ScanPagedAsync"/> or <see cref="ScanPageAsync"/>.
+    /// </remarks>
     /// <param name="keyspace">The keyspace.</param>
     /// <param name="prefix">The prefix. Empty: all keys.</param>
     /// <param name="timeout">The time limit for each page. Null: <see cref="MultiDcClientOptions.DefaultTimeout"/>.</param>
     /// <param name="cancellationToken">Cancels the call, which then throws <see cref="OperationCanceledException"/>.</param>
-    /// <exception cref="MultiDcUnavailableException">
-    /// A shard did not answer in time. The entries before that are valid, but incomplete.
-    /// </exception>
+    /// <exception cref="MultiDcUnavailableException">A shard did not answer in time, or the temporary file cannot be written.</exception>
     IAsyncEnumerable<KeyValueEntry> ScanAsync(string keyspace, ReadOnlyMemory<byte> prefix, TimeSpan? timeout = null, CancellationToken cancellationToken = default);
 
     /// <summary>Returns all entries in an interval of keys, in key order or backwards. Otherwise like <see cref="ScanAsync"/>.</summary>
@@ -148,9 +149,7 @@ public interface IMultiDcClient
     /// <param name="backwards">True to start with the last key.</param>
     /// <param name="timeout">The time limit for each page. Null: <see cref="MultiDcClientOptions.DefaultTimeout"/>.</param>
     /// <param name="cancellationToken">Cancels the call, which then throws <see cref="OperationCanceledException"/>.</param>
-    /// <exception cref="MultiDcUnavailableException">
-    /// A shard did not answer in time. The entries before that are valid, but incomplete.
-    /// </exception>
+    /// <exception cref="MultiDcUnavailableException">A shard did not answer in time, or the temporary file cannot be written.</exception>
     IAsyncEnumerable<KeyValueEntry> ScanRangeAsync(
         string keyspace, KeyInterval keys, bool backwards = false, TimeSpan? timeout = null, CancellationToken cancellationToken = default)
     {
@@ -158,6 +157,23 @@ public interface IMultiDcClient
         var found = ScanAsync(keyspace, keys.Prefix, timeout, cancellationToken).Where(entry => keys.Contains(entry.Key.Span));
         return backwards ? found.Reverse() : found;
     }
+
+    /// <summary>
+    /// Returns the entries of an interval as their pages arrive, so that taking only the first ones is cheap. Each page of each shard is a
+    /// linearizable read, but the entries can contain a part of a batch or transaction.
+    /// </summary>
+    /// <param name="keyspace">The keyspace.</param>
+    /// <param name="keys">The interval, such as <see cref="KeyInterval.OfPrefix(string)"/>.</param>
+    /// <param name="backwards">True to start with the last key.</param>
+    /// <param name="timeout">The time limit for each page. Null: <see cref="MultiDcClientOptions.DefaultTimeout"/>.</param>
+    /// <param name="cancellationToken">Cancels the call, which then throws <see cref="OperationCanceledException"/>.</param>
+    /// <exception cref="MultiDcUnavailableException">
+    /// A shard did not answer in time. The entries before that are valid, but incomplete.
+    /// </exception>
+    IAsyncEnumerable<KeyValueEntry> ScanPagedAsync(
+        string keyspace, KeyInterval keys, bool backwards = false, TimeSpan? timeout = null,
+        CancellationToken cancellationToken = default) =>
+        ScanRangeAsync(keyspace, keys, backwards, timeout, cancellationToken);
 
     /// <summary>
     /// Scans for a copy that a watch completes. Each page comes from the nearest replica if that has reached the token, and otherwise from
@@ -171,7 +187,7 @@ public interface IMultiDcClient
     /// <exception cref="MultiDcUnavailableException">A page was not served, or the keyspace no longer has the token's shards.</exception>
     IAsyncEnumerable<KeyValueEntry> ScanAtLeastAsync(
         string keyspace, KeyInterval keys, WatchToken atLeast, TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        ScanRangeAsync(keyspace, keys, false, timeout, cancellationToken);
+        ScanPagedAsync(keyspace, keys, false, timeout, cancellationToken);
 
     /// <summary>
     /// Scans a state that includes a known write, like a get with <see cref="ReadLevel.AtLeast"/>. The local replica answers if it has
@@ -188,7 +204,7 @@ public interface IMultiDcClient
     IAsyncEnumerable<KeyValueEntry> ScanSinceAsync(
         string keyspace, KeyInterval keys, string written, Revision revision, TimeSpan? timeout = null,
         CancellationToken cancellationToken = default) =>
-        ScanRangeAsync(keyspace, keys, false, timeout, cancellationToken);
+        ScanPagedAsync(keyspace, keys, false, timeout, cancellationToken);
 
     /// <summary>Reads one page from one shard, together with its index trackers. Grain indexes are built on this.</summary>
     /// <param name="request">Which page.</param>
@@ -202,8 +218,8 @@ public interface IMultiDcClient
     TimeSpan DefaultTimeout => new MultiDcClientOptions().DefaultTimeout;
 
     /// <summary>
-    /// Counts keys. Values are not transferred. Each page of each shard is a linearizable read, but the
-    /// count is not a snapshot, see <see cref="ScanAsync"/>.
+    /// Counts the keys that <see cref="ScanAsync"/> would return, so the count includes each batch and transaction completely or not at
+    /// all. Only the values that change meanwhile are transferred.
     /// </summary>
     /// <param name="keyspace">The keyspace.</param>
     /// <param name="keys">The interval, such as <see cref="KeyInterval.OfPrefix(string)"/>.</param>
@@ -231,7 +247,7 @@ public interface IMultiDcClient
     Task<DeletedKeys> DeleteRangeAsync(
         string keyspace, KeyInterval keys, TimeSpan? timeout = null, CancellationToken cancellationToken = default)
     {
-        var entries = ScanRangeAsync(keyspace, keys, false, timeout, cancellationToken);
+        var entries = ScanPagedAsync(keyspace, keys, false, timeout, cancellationToken);
         return RangeDeletion.DeleteAsync(this, keyspace, entries, timeout, cancellationToken);
     }
 
@@ -319,11 +335,8 @@ public interface IMultiDcClient
     /// </summary>
     /// <param name="keyspace">The keyspace.</param>
     /// <param name="prefix">The prefix. Empty: all keys.</param>
-    /// <param name="options">The memory limit, and whether writes may be paused. Null: the defaults.</param>
-    /// <param name="timeout">
-    /// The timeout of each request. After this time, the call also no longer starts over. Null:
-    /// <see cref="MultiDcClientOptions.DefaultTimeout"/>.
-    /// </param>
+    /// <param name="options">The memory limit, and what to do if the keys keep changing. Null: the defaults.</param>
+    /// <param name="timeout">The timeout of each request. Null: <see cref="MultiDcClientOptions.DefaultTimeout"/>.</param>
     /// <param name="cancellationToken">Cancels the call, which then throws <see cref="OperationCanceledException"/>.</param>
     /// <exception cref="MultiDcUnavailableException">There is no snapshot, for the reason that the exception gives.</exception>
     Task<KeyspaceSnapshot> ReadSnapshotAsync(

@@ -6,5 +6,8 @@ namespace MultiDc.Client;
 /// <param name="Rejection">Why there is no cut. Null if there is one.</param>
 public sealed record KeyspaceCut(IReadOnlyList<WatchToken> Revisions, DateTimeOffset At, ReadRejected? Rejection = null)
 {
+    /// <summary>For each keyspace, the revisions after which no key changed before the cut. Null: only the cut itself is known.</summary>
+    internal IReadOnlyList<WatchToken>? LastChanges { get; init; }
+
     internal static KeyspaceCut Refused(RejectionReason reason, string detail) => new([], default, new(reason, detail));
 }

@@ -4,7 +4,7 @@ using MultiDc.Ring;
 
 namespace MultiDc.Client;
 
-/// <summary>Scans.</summary>
+/// <summary>Scans that return each page as it is read.</summary>
 internal sealed partial class MultiDcClient
 {
     // The number of entries in one request to a shard.
@@ -13,24 +13,13 @@ internal sealed partial class MultiDcClient
     // The number of keys in one request without values. A shard returns no more.
     private const int KeyPageEntries = 1000;
 
-    // More entries than any keyspace has.
-    private const long AllEntries = 1L << 60;
+    private const long AllEntries = ShardMerge.AllEntries;
 
-    // For the pages of all shards of a long scan.
-    private const int ReadAheadBytes = 32 * 1024 * 1024;
-
-    // For counting.
-    private const int ShardsAtOnce = 16;
-
-    public IAsyncEnumerable<KeyValueEntry> ScanAsync(
-        string keyspace, ReadOnlyMemory<byte> prefix, TimeSpan? timeout, CancellationToken cancellationToken) =>
-        ScanRangeAsync(keyspace, new ScanRequest(prefix, null, ScanPageEntries, default), timeout, cancellationToken);
-
-    public IAsyncEnumerable<KeyValueEntry> ScanRangeAsync(
+    public IAsyncEnumerable<KeyValueEntry> ScanPagedAsync(
         string keyspace, KeyInterval keys, bool backwards, TimeSpan? timeout, CancellationToken cancellationToken) =>
-        ScanRangeAsync(keyspace, RequestFor(keys) with { Backwards = backwards }, timeout, cancellationToken);
+        ScanPagedAsync(keyspace, RequestFor(keys) with { Backwards = backwards }, timeout, cancellationToken);
 
-    private async IAsyncEnumerable<KeyValueEntry> ScanRangeAsync(
+    private async IAsyncEnumerable<KeyValueEntry> ScanPagedAsync(
         string keyspace, ScanRequest request, TimeSpan? timeout, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var patience = WaitTime.Require(timeout ?? options.DefaultTimeout, nameof(timeout));
@@ -109,43 +98,6 @@ internal sealed partial class MultiDcClient
         keyspace, request with { MayBeStale = mayBeStale }, request.KeysOnly ? request.MaxEntries : AllEntries,
         () => options.DefaultTimeout, cancellationToken);
 
-    public async Task<long> CountAsync(string keyspace, KeyInterval keys, TimeSpan? timeout, CancellationToken cancellationToken)
-    {
-        var request = RequestForKeys(keys) with { CountsOnly = true };
-        var patience = WaitTime.Require(timeout ?? options.DefaultTimeout, nameof(timeout));
-        var descriptor = await FindForScanAsync(keyspace, patience, cancellationToken).ConfigureAwait(false);
-        try
-        {
-            return await CountAsync(descriptor, request, patience, cancellationToken).ConfigureAwait(false);
-        }
-        catch (MultiDcUnavailableException exception) when (exception.Reason == RejectionReason.UnknownKeyspace)
-        {
-            if (await ring.FindSuccessorAsync(descriptor, cancellationToken).ConfigureAwait(false) is not { } successor)
-            {
-                throw;
-            }
-
-            return await CountAsync(successor, request, patience, cancellationToken).ConfigureAwait(false);
-        }
-    }
-
-    private async Task<long> CountAsync(
-        KeyspaceDescriptor descriptor, ScanRequest request, TimeSpan patience, CancellationToken cancellationToken)
-    {
-        RequireRaftShards(descriptor, "counts");
-        var shards = Enumerable.Range(0, descriptor.ShardCount).Where(number => MayHave(descriptor, number, request));
-        var count = 0L;
-        await Parallel.ForEachAsync(
-            shards,
-            new ParallelOptions { MaxDegreeOfParallelism = ShardsAtOnce, CancellationToken = cancellationToken },
-            async (number, stop) =>
-            {
-                var ofShard = await ScanOf(descriptor, number, request, () => patience, stop).CountAsync(stop).ConfigureAwait(false);
-                Interlocked.Add(ref count, ofShard);
-            }).ConfigureAwait(false);
-        return count;
-    }
-
     public Task<DeletedKeys> DeleteRangeAsync(string keyspace, KeyInterval keys, TimeSpan? timeout, CancellationToken cancellationToken)
     {
         var entries = ScanKeysAsync(keyspace, keys, timeout, cancellationToken);
@@ -155,7 +107,7 @@ internal sealed partial class MultiDcClient
     /// <summary>The entries, without their values.</summary>
     internal IAsyncEnumerable<KeyValueEntry> ScanKeysAsync(
         string keyspace, KeyInterval keys, TimeSpan? timeout, CancellationToken cancellationToken) =>
-        ScanRangeAsync(keyspace, RequestForKeys(keys), timeout, cancellationToken);
+        ScanPagedAsync(keyspace, RequestForKeys(keys), timeout, cancellationToken);
 
     /// <summary>The keys of each shard. All are in one group if the keyspace is not known.</summary>
     internal async Task<IEnumerable<IEnumerable<ReadOnlyMemory<byte>>>> GroupByShardAsync(
@@ -253,49 +205,16 @@ internal sealed partial class MultiDcClient
     private static ScanPage Refused(ReadRejected rejection) => new([], null, rejection);
 
     // Returns all entries in the requested order. The caller takes at most as many as it wants, so the shards need not read more.
-    private async IAsyncEnumerable<KeyValueEntry> EntriesAsync(
-        KeyspaceDescriptor descriptor, ScanRequest request, long wanted, Func<TimeSpan> patience,
-        [EnumeratorCancellation] CancellationToken cancellationToken, WatchToken? atLeast = null)
+    private IAsyncEnumerable<KeyValueEntry> EntriesAsync(
+        KeyspaceDescriptor descriptor, ScanRequest request, long wanted, Func<TimeSpan> patience, CancellationToken cancellationToken,
+        WatchToken? atLeast = null)
     {
         RequireRaftShards(descriptor, "scans, or deletions of ranges");
-        if (descriptor.Partitioning == Partitioning.Range)
-        {
-            var found = Enumerable.Range(0, descriptor.ShardCount).Where(number => MayHave(descriptor, number, request));
-            foreach (var number in request.Backwards ? found.Reverse() : found)
-            {
-                var scan = ScanOf(descriptor, number, request, patience, cancellationToken, atLeast);
-                while (await scan.MoveNextAsync(wanted, cancellationToken).ConfigureAwait(false))
-                {
-                    wanted--;
-                    yield return scan.Current;
-                }
-            }
+        var shards = Enumerable.Range(0, descriptor.ShardCount).Where(number => MayHave(descriptor, number, request)).Select(ScanOf);
+        return ShardMerge.ReadAsync(descriptor.Partitioning, [.. shards], request.Backwards, wanted, cancellationToken);
 
-            yield break;
-        }
-
-        // Keys are distributed by hash, so the shards must be merged to get key order.
-        var shards = Enumerable.Range(0, descriptor.ShardCount).Where(number => MayHave(descriptor, number, request))
-            .Select(number => ScanOf(descriptor, number, request, patience, cancellationToken, atLeast)).ToArray();
-        Array.ForEach(shards, shard => shard.PageBytes = ReadAheadBytes / 2 / shards.Length);
-        var share = ShardScan.ShareOf(wanted, shards.Length);
-        await Task.WhenAll(shards.Select(shard => shard.MoveNextAsync(share, cancellationToken))).ConfigureAwait(false);
-        var next = new PriorityQueue<ShardScan, ReadOnlyMemory<byte>>(new KeyOrder(request.Backwards));
-        foreach (var shard in shards.Where(static shard => shard.HasCurrent))
-        {
-            next.Enqueue(shard, shard.Current.Key);
-        }
-
-        while (next.TryDequeue(out var shard, out _))
-        {
-            yield return shard.Current;
-
-            // A shard that has had more than its share may have all the rest, because keys with the same tag are together.
-            if (await shard.MoveNextAsync(--wanted, cancellationToken).ConfigureAwait(false))
-            {
-                next.Enqueue(shard, shard.Current.Key);
-            }
-        }
+        ShardScan ScanOf(int number) =>
+            new(request, page => ReadShardAsync(descriptor, number, page, atLeast?.RevisionOf(number), patience(), cancellationToken));
     }
 
     internal static bool MayHave(KeyspaceDescriptor descriptor, int number, ScanRequest request)
@@ -313,24 +232,25 @@ internal sealed partial class MultiDcClient
         return range.MayContainPrefix(request.Prefix.Span) && !isPassed && !isBehind;
     }
 
-    private ShardScan ScanOf(
-        KeyspaceDescriptor descriptor, int number, ScanRequest request, Func<TimeSpan> patience, CancellationToken cancellationToken,
-        WatchToken? atLeast = null) =>
-        new(request with { HasPriority = hasPriority, AllowsFollower = !request.CountsOnly }, async next =>
+    // A page that is older than the minimum is read again from the leader.
+    private async Task<ScanReply> ReadShardAsync(
+        KeyspaceDescriptor descriptor, int number, ScanRequest page, Revision? atLeast, TimeSpan patience,
+        CancellationToken cancellationToken)
+    {
+        var shard = descriptor.ShardAt(number);
+        var read = session?.Begin(shard);
+        var places = ring.FindPlaces(shard) is { Count: > 0 } now ? now : descriptor.FullPlaces;
+        var request = page with { HasPriority = hasPriority, AllowsFollower = !page.CountsOnly };
+        var reply = await router.ScanAsync(shard, places, request, patience, cancellationToken).ConfigureAwait(false);
+        if (atLeast is { } minimum && (reply.Rejection is not null || reply.Revision.Value < minimum.Value))
         {
-            var shard = descriptor.ShardAt(number);
-            var read = session?.Begin(shard);
-            var places = ring.FindPlaces(shard) is { Count: > 0 } now ? now : descriptor.FullPlaces;
-            var reply = await router.ScanAsync(shard, places, next, patience(), cancellationToken).ConfigureAwait(false);
-            if (atLeast is not null && !(reply.Rejection is null && reply.Revision.Value >= atLeast.RevisionOf(number)?.Value))
-            {
-                reply = await router.ScanAsync(shard, places, next with { MayBeStale = false }, patience(), cancellationToken)
-                    .ConfigureAwait(false);
-            }
+            reply = await router.ScanAsync(shard, places, request with { MayBeStale = false }, patience, cancellationToken)
+                .ConfigureAwait(false);
+        }
 
-            read?.Note(reply.Revision);
-            return reply.Rejection is { } rejection
-                ? throw new MultiDcUnavailableException(rejection.Reason, $"shard {shard}: {rejection.Detail}")
-                : reply;
-        });
+        read?.Note(reply.Revision);
+        return reply.Rejection is { } rejection
+            ? throw new MultiDcUnavailableException(rejection.Reason, $"shard {shard}: {rejection.Detail}")
+            : reply;
+    }
 }

@@ -5,17 +5,44 @@ using MultiDc.Ring;
 
 namespace MultiDc.Client;
 
-/// <summary>Snapshots of a prefix.</summary>
+/// <summary>Scans, counts and snapshots, which show whole transactions.</summary>
 internal sealed partial class MultiDcClient
 {
+    public IAsyncEnumerable<KeyValueEntry> ScanAsync(
+        string keyspace, ReadOnlyMemory<byte> prefix, TimeSpan? timeout, CancellationToken cancellationToken) =>
+        ScanAllAsync(keyspace, new(prefix, null, KeyPageEntries, default), timeout, cancellationToken);
+
+    public IAsyncEnumerable<KeyValueEntry> ScanRangeAsync(
+        string keyspace, KeyInterval keys, bool backwards, TimeSpan? timeout, CancellationToken cancellationToken) =>
+        ScanAllAsync(keyspace, RequestFor(keys) with { MaxEntries = KeyPageEntries, Backwards = backwards }, timeout, cancellationToken);
+
+    public async Task<long> CountAsync(string keyspace, KeyInterval keys, TimeSpan? timeout, CancellationToken cancellationToken)
+    {
+        var call = CallOf(RequestForKeys(keys) with { CountsOnly = true }, timeout);
+        return await Disposal
+            .OrEndedAsync(stop => SnapshotReader.CountAsync(SourceOf(keyspace, call), call, stop), router.Ended, cancellationToken)
+            .ConfigureAwait(false);
+    }
+
     public Task<KeyspaceSnapshot> ReadSnapshotAsync(
         string keyspace, ReadOnlyMemory<byte> prefix, SnapshotOptions? options, TimeSpan? timeout, CancellationToken cancellationToken)
     {
-        var patience = WaitTime.Finite(WaitTime.Require(timeout ?? DefaultTimeout, nameof(timeout)));
-        var source = new SnapshotSource(this, ring, keyspace, patience);
-        var call = new SnapshotCall(prefix, options ?? new(), patience, time, jitter);
-        return Disposal.OrEndedAsync(stop => SnapshotReader.ReadAsync(source, call, stop), router.Ended, cancellationToken);
+        var call = CallOf(new(prefix, null, KeyPageEntries, default), timeout);
+        return Disposal.OrEndedAsync(
+            stop => SnapshotReader.ReadAsync(SourceOf(keyspace, call), call, options ?? new(), stop), router.Ended, cancellationToken);
     }
+
+    private IAsyncEnumerable<KeyValueEntry> ScanAllAsync(
+        string keyspace, ScanRequest keys, TimeSpan? timeout, CancellationToken cancellationToken)
+    {
+        var call = CallOf(keys, timeout);
+        return Disposal.OrEnded(stop => SnapshotReader.ScanAsync(SourceOf(keyspace, call), call, stop), router.Ended, cancellationToken);
+    }
+
+    private SnapshotCall CallOf(ScanRequest keys, TimeSpan? timeout) =>
+        new(keys, WaitTime.Finite(WaitTime.Require(timeout ?? DefaultTimeout, nameof(timeout))), time, jitter);
+
+    private SnapshotSource SourceOf(string keyspace, SnapshotCall call) => new(this, ring, keyspace, call.Timeout);
 
     private sealed class SnapshotSource(MultiDcClient client, RingCache ring, string name, TimeSpan patience) : ISnapshotSource
     {
@@ -26,26 +53,24 @@ internal sealed partial class MultiDcClient
                 return successor;
             }
 
-            return await client.FindForScanAsync(name, patience, cancellationToken).ConfigureAwait(false);
+            // During a split, the ring may name the new shards in a moment.
+            var found = await client.FindForScanAsync(name, patience, cancellationToken).ConfigureAwait(false);
+            return found.Group == gone?.Group && found.Split is null
+                ? throw new MultiDcUnavailableException(RejectionReason.UnknownKeyspace, $"keyspace '{name}' was dropped")
+                : found;
         }
 
         public PollChanges Watch(KeyspaceDescriptor keyspace, int number, WatchFilter filter) => new ShardWatch(
             keyspace.ShardAt(number), keyspace.FullPlaces, filter, null, WatchPageBytesOf(keyspace.ShardCount),
             client.NewWatchContext(patience)).PollAsync;
 
-        public ShardScan Scan(
-            KeyspaceDescriptor keyspace, int number, ReadOnlyMemory<byte> prefix, Revision atLeast, CancellationToken cancellationToken)
+        public Task<ScanReply> ReadPageAsync(
+            KeyspaceDescriptor keyspace, int number, ScanRequest page, Revision? atLeast, CancellationToken cancellationToken)
         {
-            // A session would take the revision of a page for a linearizable one.
-            var request = new ScanRequest(prefix, null, KeyPageEntries, default) { MayBeStale = client.session is null };
-            var minimum = WatchToken.OfShard(keyspace.Group, keyspace.ShardCount, number, atLeast);
-            var scan = client.ScanOf(keyspace, number, request, () => patience, cancellationToken, minimum);
-            if (!IsOfOneShard(keyspace, WatchFilter.Prefix(prefix)))
-            {
-                scan.PageBytes = ReadAheadBytes / 2 / keyspace.ShardCount;
-            }
-
-            return scan;
+            // A session would take the revision of a page for a linearizable one. Only a leader counts.
+            var mayBeStale = atLeast is not null && client.session is null && !page.CountsOnly;
+            return client.ReadShardAsync(
+                keyspace, number, page with { MayBeStale = mayBeStale }, mayBeStale ? atLeast : null, patience, cancellationToken);
         }
 
         public async Task<ScanReply> LookAsync(

@@ -19,7 +19,7 @@ internal static class RangeDeletion
     {
         var entries = client is MultiDcClient own
             ? own.ScanKeysAsync(keyspace, keys, timeout, cancellationToken)
-            : client.ScanRangeAsync(keyspace, keys, false, timeout, cancellationToken);
+            : client.ScanPagedAsync(keyspace, keys, false, timeout, cancellationToken);
         return DeleteAsync(client, keyspace, entries, timeout, cancellationToken, progress);
     }
 

@@ -63,20 +63,6 @@ internal sealed class ShardScan(ScanRequest first, Func<ScanRequest, Task<ScanRe
         return HasCurrent;
     }
 
-    /// <summary>Counts the entries instead of returning them.</summary>
-    public async Task<long> CountAsync(CancellationToken cancellationToken)
-    {
-        var count = 0L;
-        do
-        {
-            cancellationToken.ThrowIfCancellationRequested();
-            page = await ReadNextAsync(first.MaxEntries).ConfigureAwait(false);
-            count += page.KeysLeftOut + page.Entries.Count;
-        }
-        while (page is { HasMore: true, Entries.Count: > 0 });
-        return count;
-    }
-
     // Guesses from the last page. Without one, an entry counts as 4 KiB.
     private int CountFitting() => PageBytes >= FullPageBytes ? LongPageEntries : (int)Math.Min(
         LongPageEntries,

@@ -43,7 +43,7 @@ public sealed class KeyspaceTests : IDisposable
         Assert.Equal(["h"], await KeysAsync("h"));
         Assert.Equal([1], asked);
         asked.Clear();
-        await foreach (var _ in client.ScanAsync("ranges", ""))
+        await foreach (var _ in client.ScanPagedAsync("ranges", KeyInterval.All))
         {
             break;
         }

@@ -8,7 +8,7 @@ using MultiDc.Testing.Time;
 namespace MultiDc.Client.Tests;
 
 /// <summary>
-/// A snapshot of one shard that answers as each test says. The watch starts at revision 10, the scan finds the keys <c>a</c> and <c>c</c>,
+/// A snapshot of one shard that answers as each test says. The scan finds the keys <c>a</c> and <c>c</c> at revision 10,
 /// and the cut is at revision 20.
 /// </summary>
 public sealed class SnapshotReaderTests
@@ -41,9 +41,12 @@ public sealed class SnapshotReaderTests
     }
 
     [Fact]
-    public async Task Buffered_changes_count_towards_the_memory_limit()
+    public async Task Only_the_result_counts_towards_the_memory_limit()
     {
         source.Changes = static _ => new([At(11, "a", new('x', 1_000)), At(12, "a", null)], new(20), null, null);
+        Assert.Single((await ReadAsync(new() { MaxBytes = 1_000 })).Entries);
+
+        source.Changes = static _ => new([At(11, "a", new('x', 1_000))], new(20), null, null);
         var refusal = await Assert.ThrowsAsync<MultiDcUnavailableException>(() => ReadAsync(new() { MaxBytes = 1_000 }));
         Assert.Equal(RejectionReason.LimitReached, refusal.Reason);
     }
@@ -81,8 +84,8 @@ public sealed class SnapshotReaderTests
 
     private async Task<KeyspaceSnapshot> ReadAsync(SnapshotOptions options)
     {
-        var call = new SnapshotCall(default, options, TimeSpan.FromSeconds(5), time, static () => 0.5);
-        return (await time.DriveAsync(() => SnapshotReader.ReadAsync(source, call, default), TimeSpan.FromMinutes(1))).Result;
+        var call = new SnapshotCall(new(default, null, 100, default), TimeSpan.FromSeconds(5), time, static () => 0.5);
+        return (await time.DriveAsync(() => SnapshotReader.ReadAsync(source, call, options, default), TimeSpan.FromMinutes(1))).Result;
     }
 
     private sealed class Source : ISnapshotSource
@@ -111,11 +114,9 @@ public sealed class SnapshotReaderTests
             };
         }
 
-        public ShardScan Scan(
-            KeyspaceDescriptor keyspace, int number, ReadOnlyMemory<byte> prefix, Revision atLeast, CancellationToken cancellationToken) =>
-            new(
-                new(prefix, null, 100, default),
-                _ => Task.FromResult(new ScanReply([Entry("a", "scanned", 1), Entry("c", "scanned", 2)], false, null, atLeast)));
+        public Task<ScanReply> ReadPageAsync(
+            KeyspaceDescriptor keyspace, int number, ScanRequest page, Revision? atLeast, CancellationToken cancellationToken) =>
+            Task.FromResult(new ScanReply([Entry("a", "scanned", 1), Entry("c", "scanned", 2)], false, null, new(10)));
 
         public Task<ScanReply> LookAsync(
             KeyspaceDescriptor keyspace, int number, ScanRequest step, TimeSpan timeout, CancellationToken cancellationToken) =>

@@ -18,7 +18,7 @@ public sealed class SnapshotTests(ITestOutputHelper output)
         string[] events =
         [
             "SnapshotOfParents", "SnapshotOfChildren", "SnapshotOverloaded", "Paused", "MetRestingLeader", "StartedOverAfterSplit",
-            "HistoryLost",
+            "HistoryLost", "Scanned",
         ];
         Assert.Empty(events.Except(Sweep(2_000).Counts.All.Select(static one => one.Name)));
     }

@@ -143,25 +143,9 @@ internal partial class MultiDcSettings(MultiDcConfigurationOptions options) : Co
     // Returns true if the settings have changed.
     private async Task<bool> ReadAsync(MultiDcKeyspace keyspace, CancellationToken cancellationToken)
     {
-        var startedAt = Stopwatch.GetTimestamp();
-        var entries = await keyspace.ScanAsync(prefix, cancellationToken).ToListAsync(cancellationToken).ConfigureAwait(false);
-        while (true)
-        {
-            // A batch can come between two pages of a scan. If the next scan finds the same revisions, none did.
-            var number = Interlocked.Increment(ref begunReads);
-            var again = await keyspace.ScanAsync(prefix, cancellationToken).ToListAsync(cancellationToken).ConfigureAwait(false);
-            if (again.Count == entries.Count && again.Zip(entries).All(static pair => IsSame(pair.First, pair.Second)))
-            {
-                return Publish(number, entries);
-            }
-
-            entries = Stopwatch.GetElapsedTime(startedAt) < Retry.LongestPause ? again : throw new TimeoutException(
-                $"The settings have changed without a pause for {Retry.LongestPause.TotalSeconds} s. Keep such data under another prefix.");
-        }
+        var number = Interlocked.Increment(ref begunReads);
+        return Publish(number, await keyspace.ScanAsync(prefix, cancellationToken).ToListAsync(cancellationToken).ConfigureAwait(false));
     }
-
-    private static bool IsSame(KeyValueEntry one, KeyValueEntry other) =>
-        one.ModifyRevision == other.ModifyRevision && one.Key.Span.SequenceEqual(other.Key.Span);
 
     private static string IdOf(ReadOnlyMemory<byte> key) => Convert.ToBase64String(key.Span);
 

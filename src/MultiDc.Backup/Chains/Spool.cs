@@ -1,3 +1,5 @@
+using MultiDc.Client.Files;
+
 namespace MultiDc.Backup.Chains;
 
 /// <summary>Keeps the sealed segments of all chains until the bucket takes them: some in memory, and then in a file.</summary>

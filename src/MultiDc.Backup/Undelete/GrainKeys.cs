@@ -46,7 +46,7 @@ internal sealed class GrainKeys(BackupWork work, string keyspace)
     {
         try
         {
-            return await live.ScanAsync(prefix, cancellationToken).Take(limit).ToListAsync(cancellationToken).ConfigureAwait(false);
+            return await live.ScanPagedAsync(prefix, cancellationToken).Take(limit).ToListAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (MultiDcRejectedException refusal) when (refusal.Reason == RejectionReason.AccessDenied)
         {

@@ -84,7 +84,7 @@ public static class MultiDcProviderExtensions
         ArgumentNullException.ThrowIfNull(client);
         return client is MultiDcClient own
             ? own.ScanKeysAsync(keyspace, keys, null, cancellationToken)
-            : client.ScanRangeAsync(keyspace, keys, false, null, cancellationToken).Select(static entry => entry with { Value = default });
+            : client.ScanPagedAsync(keyspace, keys, false, null, cancellationToken).Select(static entry => entry with { Value = default });
     }
 
     /// <summary>True if <c>UseMultiDc</c> was called for the silo that has these services.</summary>

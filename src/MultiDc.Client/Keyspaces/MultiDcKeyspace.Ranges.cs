@@ -6,9 +6,13 @@ namespace MultiDc.Client;
 public sealed partial class MultiDcKeyspace
 {
     /// <summary>
-    /// Returns all entries with a prefix, in key order. A prefix with a whole <c>{tag}</c> asks only one shard. A scan can mix older and
-    /// newer values, unlike <see cref="ReadSnapshotAsync"/>.
+    /// Returns all entries with a prefix, in key order. They contain every write that was acknowledged before the scan, and each batch
+    /// and transaction completely or not at all. A prefix with a whole <c>{tag}</c> asks only one shard.
     /// </summary>
+    /// <remarks>
+    /// The scan reads all entries before it returns the first, and keeps them in a temporary file if they exceed 16 MiB. If you need only
+    /// the first entries, use <see cref="ScanPagedAsync(string, CancellationToken)"/>.
+    /// </remarks>
     public IAsyncEnumerable<KeyValueEntry> ScanAsync(string prefix, CancellationToken cancellationToken = default) =>
         ScanAsync(KeyInterval.OfPrefix(prefix), cancellationToken);
 
@@ -24,6 +28,25 @@ public sealed partial class MultiDcKeyspace
             stop => Client.ScanRangeAsync(Name, keys, backwards, settings.Timeout, stop), TextOf(keys.Prefix), cancellationToken);
     }
 
+    /// <summary>
+    /// Returns the entries with a prefix as their pages arrive, so that taking only the first ones is cheap. They can contain a part of a
+    /// batch or transaction.
+    /// </summary>
+    public IAsyncEnumerable<KeyValueEntry> ScanPagedAsync(string prefix, CancellationToken cancellationToken = default) =>
+        ScanPagedAsync(KeyInterval.OfPrefix(prefix), cancellationToken);
+
+    /// <summary>Returns the entries of an interval as their pages arrive, in key order.</summary>
+    public IAsyncEnumerable<KeyValueEntry> ScanPagedAsync(KeyInterval keys, CancellationToken cancellationToken = default) =>
+        ScanPagedAsync(keys, false, cancellationToken);
+
+    /// <summary>Returns the entries of an interval as their pages arrive, in key order or backwards.</summary>
+    public IAsyncEnumerable<KeyValueEntry> ScanPagedAsync(KeyInterval keys, bool backwards, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(keys);
+        return ExplainedAsync(
+            stop => Client.ScanPagedAsync(Name, keys, backwards, settings.Timeout, stop), TextOf(keys.Prefix), cancellationToken);
+    }
+
     /// <summary>Returns all values with a prefix as a .NET type, in key order.</summary>
     /// <exception cref="ValueFormatException">A value cannot be converted to this type.</exception>
     public IAsyncEnumerable<ValueEntry<T>> ScanValuesAsync<T>(string prefix, CancellationToken cancellationToken = default) =>
@@ -35,10 +58,11 @@ public sealed partial class MultiDcKeyspace
     /// </summary>
     /// <remarks>
     /// The call requires the <c>read</c> permission on the prefix, and holds all entries in memory. It starts over if the keyspace is split
-    /// or the replicas lose their recent changes, until the handle's timeout has elapsed.
+    /// or the replicas lose their recent changes. To load keys that keep changing, set <see cref="SnapshotOptions.RequireOneInstant"/> to
+    /// false.
     /// </remarks>
     /// <param name="prefix">The prefix. Empty: all keys.</param>
-    /// <param name="options">The memory limit, and whether writes may be paused. Null: the defaults.</param>
+    /// <param name="options">The memory limit, and what to do if the keys keep changing. Null: the defaults.</param>
     /// <param name="cancellationToken">Cancels the call, which then throws <see cref="OperationCanceledException"/>.</param>
     /// <exception cref="MultiDcRejectedException">
     /// With <see cref="RejectionReason.Overloaded"/> if the keys keep changing and <see cref="SnapshotOptions.MayPauseWrites"/> is not set,
@@ -60,11 +84,11 @@ public sealed partial class MultiDcKeyspace
         }
     }
 
-    /// <summary>Counts the keys with a prefix. No value crosses the network.</summary>
+    /// <summary>Counts the keys with a prefix. The count includes each batch and transaction completely or not at all.</summary>
     public Task<long> CountAsync(string prefix, CancellationToken cancellationToken = default) =>
         CountAsync(KeyInterval.OfPrefix(prefix), cancellationToken);
 
-    /// <summary>Counts the keys of an interval. No value crosses the network.</summary>
+    /// <summary>Counts the keys of an interval.</summary>
     public async Task<long> CountAsync(KeyInterval keys, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(keys);

@@ -19,9 +19,10 @@ internal interface ISnapshotSource
     /// <summary>Creates a watch of one shard.</summary>
     PollChanges Watch(KeyspaceDescriptor keyspace, int number, WatchFilter filter);
 
-    /// <summary>Creates a scan of one shard whose pages are not older than a revision. They need not wait for transactions.</summary>
-    ShardScan Scan(
-        KeyspaceDescriptor keyspace, int number, ReadOnlyMemory<byte> prefix, Revision atLeast, CancellationToken cancellationToken);
+    /// <summary>Reads a page that is not older than a revision. Without one, the page is linearizable.</summary>
+    /// <exception cref="MultiDcUnavailableException">The shard did not answer in time, or refused.</exception>
+    Task<ScanReply> ReadPageAsync(
+        KeyspaceDescriptor keyspace, int number, ScanRequest page, Revision? atLeast, CancellationToken cancellationToken);
 
     /// <inheritdoc cref="CutSearch.Ask"/>
     Task<ScanReply> LookAsync(

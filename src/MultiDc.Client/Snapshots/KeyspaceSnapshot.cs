@@ -1,6 +1,6 @@
 namespace MultiDc.Client;
 
-/// <summary>The keys with a prefix as they were at one instant. See <see cref="MultiDcKeyspace.ReadSnapshotAsync"/>.</summary>
+/// <summary>The keys with a prefix, and a token for watching them. See <see cref="MultiDcKeyspace.ReadSnapshotAsync"/>.</summary>
 /// <param name="Entries">The entries, in key order. They contain each transaction completely or not at all.</param>
 /// <param name="Token">A watch of the same prefix that starts after this token reports exactly the later changes.</param>
 public sealed record KeyspaceSnapshot(IReadOnlyList<KeyValueEntry> Entries, WatchToken Token)

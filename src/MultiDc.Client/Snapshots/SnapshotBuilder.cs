@@ -1,67 +1,84 @@
-using MultiDc.Grains;
+using MultiDc.Client.Files;
 
 namespace MultiDc.Client.Snapshots;
 
 /// <summary>
-/// Combines a scan with the changes that a watch has reported since before that scan. Every page lies between the start of the watch and
-/// the cut. A key that changed in that interval therefore gets its last change, and any other key was scanned correctly. Thread-safe.
+/// Combines a scan with the changes since its first pages. Every page lies between those and the cut. A key that changed in that interval
+/// therefore gets its last change, and any other key was scanned correctly.
 /// </summary>
-internal sealed class SnapshotBuilder(long maxBytes)
+/// <param name="order">The order of the scan.</param>
+/// <param name="memoryBytes">A larger scan goes to a temporary file.</param>
+internal sealed class SnapshotBuilder(KeyOrder order, long memoryBytes) : IDisposable
 {
-    /// <summary>What an entry or a change needs in memory besides its key and value.</summary>
-    public const int OverheadBytes = 128;
-
-    private readonly Lock gate = new();
     private readonly List<KeyValueEntry> scanned = [];
-    private readonly List<(int Shard, Revision Revision, WatchEvent Event)> changes = [];
-    private long bytes;
+    private SpillFile<KeyValueEntry>? file;
 
-    /// <summary>Adds an entry of the scan. False if the limit is exceeded.</summary>
-    public bool TryAdd(KeyValueEntry entry)
+    /// <summary>What the scanned entries would need in memory.</summary>
+    public long Bytes { get; private set; }
+
+    public void Add(KeyValueEntry entry)
     {
-        lock (gate)
+        Bytes += SnapshotFormats.SizeOf(entry.Key, entry);
+        if (file is null && Bytes > memoryBytes)
+        {
+            file = new(SnapshotFormats.Entries, Path.GetTempPath());
+            scanned.ForEach(file.Add);
+            scanned.Clear();
+        }
+
+        if (file is null)
         {
             scanned.Add(entry);
-            bytes += OverheadBytes + entry.Key.Length + entry.Value.Length;
-            return bytes <= maxBytes;
+        }
+        else
+        {
+            file.Add(entry);
         }
     }
 
-    /// <summary>Adds the next changes of a shard. False if the limit is exceeded.</summary>
-    public bool TryAdd(int shard, IReadOnlyList<WatchedRevision> revisions)
+    /// <summary>Returns the entries at the cut, in the order of the scan.</summary>
+    /// <param name="changes">The result of <see cref="ChangeBuffer.Read"/>.</param>
+    public IEnumerable<KeyValueEntry> Build(IEnumerable<ShardChange> changes)
     {
-        lock (gate)
+        using var entries = (file?.Read() ?? scanned).GetEnumerator();
+        var hasEntry = entries.MoveNext();
+        foreach (var change in LastOfEachKey(changes))
         {
-            foreach (var revision in revisions)
+            while (hasEntry && order.Compare(entries.Current.Key, change.Key) is <= 0 and var position)
             {
-                foreach (var change in revision.Events)
+                if (position < 0)
                 {
-                    changes.Add((shard, revision.Revision, change));
-                    bytes += OverheadBytes + change.Key.Length + (change.Entry?.Value.Length ?? 0);
+                    yield return entries.Current;
                 }
+
+                hasEntry = entries.MoveNext();
             }
 
-            return bytes <= maxBytes;
+            if (change.Entry is { } changed)
+            {
+                yield return changed;
+            }
+        }
+
+        for (; hasEntry; hasEntry = entries.MoveNext())
+        {
+            yield return entries.Current;
         }
     }
 
-    /// <summary>Returns the entries at the cut, in key order. All changes up to the cut must have been added.</summary>
-    public KeyValueEntry[] Build(WatchToken cut)
+    public void Dispose() => file?.Dispose();
+
+    private static IEnumerable<WatchEvent> LastOfEachKey(IEnumerable<ShardChange> changes)
     {
-        lock (gate)
+        ReadOnlyMemory<byte> previous = default;
+        foreach (var (_, _, change) in changes)
         {
-            var order = new KeyOrder(isBackwards: false);
-            var latest = new SortedDictionary<ReadOnlyMemory<byte>, KeyValueEntry?>(order);
-            foreach (var (shard, revision, change) in changes)
+            if (!change.Key.Span.SequenceEqual(previous.Span))
             {
-                if (revision.Value <= cut.RevisionOf(shard)?.Value)
-                {
-                    latest[change.Key] = change.Entry;
-                }
+                yield return change;
             }
 
-            var unchanged = scanned.Where(entry => !latest.ContainsKey(entry.Key));
-            return [.. unchanged.Concat(latest.Values.OfType<KeyValueEntry>()).OrderBy(static entry => entry.Key, order)];
+            previous = change.Key;
         }
     }
 }

@@ -56,7 +56,15 @@ internal sealed class MergedWatch(
                 page.Taken.TrySetResult();
                 foreach (var revision in page.Reply.Revisions)
                 {
+                    // The snapshot that this watch follows may contain a later part of a transaction.
+                    var isKnown = revision.Revision.Value > token.RevisionOf(page.Shard)?.Value
+                        && token.Contains(page.Shard, revision.Revision);
                     token = token.With(page.Shard, revision.Revision);
+                    if (isKnown)
+                    {
+                        continue;
+                    }
+
                     yield return new(new(keyspace, page.Shard), revision.Revision, revision.Events, token)
                     {
                         Transaction = revision.Transaction,

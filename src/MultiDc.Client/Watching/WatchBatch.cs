@@ -15,7 +15,7 @@ public sealed record WatchBatch(
     /// <summary>True if nothing has changed, and only <see cref="Token"/> is newer.</summary>
     public bool IsProgress => Events.Count == 0;
 
-    /// <summary>With <see cref="WatchFilter.TellsTransactions"/>: the transaction that has made this revision, if any.</summary>
+    /// <summary>The transaction over several shards that has made this revision, if any.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public TransactionPart? Transaction { get; init; }
 

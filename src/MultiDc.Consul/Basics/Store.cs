@@ -62,8 +62,10 @@ internal sealed class Store(IMultiDcClient client, string keyspace, TimeSpan tim
         using var turn = await TakeTurnAsync(scans);
         try
         {
-            await foreach (var entry in hasValues ? client.ScanAsync(keyspace, StoredKeys.Bytes(prefix), timeout, cancellationToken)
-                : client.ScanWithoutValuesAsync(keyspace, KeyInterval.OfPrefix(prefix), cancellationToken))
+            // Callers count their memory as entries arrive, and complete the pages with the mirror's changes.
+            var keys = KeyInterval.OfPrefix(prefix);
+            await foreach (var entry in hasValues ? client.ScanPagedAsync(keyspace, keys, false, timeout, cancellationToken)
+                : client.ScanWithoutValuesAsync(keyspace, keys, cancellationToken))
             {
                 await take(entry);
             }

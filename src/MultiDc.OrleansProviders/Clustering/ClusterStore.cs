@@ -75,7 +75,7 @@ internal sealed partial class ClusterStore(
     /// <summary>The table, or null, and the heartbeats by their keys. It reads the table last.</summary>
     public async Task<(KeyValueEntry? Table, Dictionary<string, DateTime> Heartbeats)> ScanAsync(CancellationToken cancellationToken)
     {
-        var entries = await Keyspace.ScanAsync(Prefix, cancellationToken)
+        var entries = await Keyspace.ScanPagedAsync(Prefix, cancellationToken)
             .ToDictionaryAsync(StoredValue.KeyOf, cancellationToken: cancellationToken).ConfigureAwait(false);
         entries.Remove(TableKey, out var table);
         return (table, entries.ToDictionary(static entry => entry.Key, static entry => StoredValue.JsonOf<DateTime>(entry.Value)));

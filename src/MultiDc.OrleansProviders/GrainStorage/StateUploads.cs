@@ -137,7 +137,7 @@ internal sealed partial class StateUploads(ProviderConnection connection, ILogge
     }
 
     private IAsyncEnumerable<string> ListAsync(string uploads, CancellationToken cancellationToken) =>
-        Keyspace.ScanAsync(uploads, cancellationToken).Select(entry => connection.Keys.PartsOfUpload(StoredValue.KeyOf(entry)));
+        Keyspace.ScanPagedAsync(uploads, cancellationToken).Select(entry => connection.Keys.PartsOfUpload(StoredValue.KeyOf(entry)));
 
     private async Task OrLeaveToSweepAsync(string key, Task discarding)
     {

@@ -39,7 +39,7 @@ internal sealed partial class StartupWait(IServiceProvider services, DeferringLi
         {
             try
             {
-                _ = await connection.Keyspace.ScanAsync(connection.Keys.Unused, cancellationToken).AnyAsync(cancellationToken)
+                _ = await connection.Keyspace.ScanPagedAsync(connection.Keys.Unused, cancellationToken).AnyAsync(cancellationToken)
                     .ConfigureAwait(false);
                 return;
             }

@@ -5,7 +5,7 @@ using MultiDc.Grains;
 
 namespace MultiDc.OrleansProviders.Queueing;
 
-/// <summary>Passes writes, the reads of activations and scans through a queue. Providers make no other calls in numbers.</summary>
+/// <summary>Passes writes, the reads of activations and paged scans through a queue. Providers make no other calls in numbers.</summary>
 internal sealed class QueuedClient(IMultiDcClient inner, CallQueue queue, CallKind readKind) : DelegatingMultiDcClient(inner)
 {
     // So 8 MiB of values are in progress at most, or 16 scans. A scan asks every shard, in calls that it shares with nobody.
@@ -53,7 +53,7 @@ internal sealed class QueuedClient(IMultiDcClient inner, CallQueue queue, CallKi
             static detail => ShardPage.Of(new(RejectionReason.Overloaded, detail)), cancellationToken);
 
     // It reads all entries first. A caller who kept its places while it handles them could wait for itself.
-    public override async IAsyncEnumerable<KeyValueEntry> ScanRangeAsync(
+    public override async IAsyncEnumerable<KeyValueEntry> ScanPagedAsync(
         string keyspace, KeyInterval keys, bool backwards, TimeSpan? timeout, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var name = $"{keyspace} {backwards} {NameOf(keys.From)} {NameOf(keys.Before)}";
@@ -72,7 +72,7 @@ internal sealed class QueuedClient(IMultiDcClient inner, CallQueue queue, CallKi
         {
             try
             {
-                var entries = Inner.ScanRangeAsync(keyspace, keys, backwards, timeout ?? queue.CallTimeout, CancellationToken.None);
+                var entries = Inner.ScanPagedAsync(keyspace, keys, backwards, timeout ?? queue.CallTimeout, CancellationToken.None);
                 return new(await entries.ToListAsync(CancellationToken.None).ConfigureAwait(false), null);
             }
             catch (MultiDcUnavailableException exception)
@@ -99,20 +99,16 @@ internal sealed class QueuedClient(IMultiDcClient inner, CallQueue queue, CallKi
         CancellationToken cancellationToken) =>
         WriteAsync(keyspace, new CompareAndSetOperation(key, expected, value), timeout, cancellationToken);
 
-    public override IAsyncEnumerable<KeyValueEntry> ScanAsync(
-        string keyspace, ReadOnlyMemory<byte> prefix, TimeSpan? timeout, CancellationToken cancellationToken) =>
-        ScanRangeAsync(keyspace, KeyInterval.OfPrefix(prefix), false, timeout, cancellationToken);
-
     public override IAsyncEnumerable<KeyValueEntry> ScanAtLeastAsync(
         string keyspace, KeyInterval keys, WatchToken atLeast, TimeSpan? timeout, CancellationToken cancellationToken) =>
-        ScanRangeAsync(keyspace, keys, false, timeout, cancellationToken);
+        ScanPagedAsync(keyspace, keys, false, timeout, cancellationToken);
 
     public override IAsyncEnumerable<KeyValueEntry> ScanSinceAsync(
         string keyspace, KeyInterval keys, string written, Revision revision, TimeSpan? timeout, CancellationToken cancellationToken) =>
-        ScanRangeAsync(keyspace, keys, false, timeout, cancellationToken);
+        ScanPagedAsync(keyspace, keys, false, timeout, cancellationToken);
 
     public override Task<long> CountAsync(string keyspace, KeyInterval keys, TimeSpan? timeout, CancellationToken cancellationToken) =>
-        ScanRangeAsync(keyspace, keys, false, timeout, cancellationToken).LongCountAsync(cancellationToken).AsTask();
+        ScanPagedAsync(keyspace, keys, false, timeout, cancellationToken).LongCountAsync(cancellationToken).AsTask();
 
     public override Task<DeletedKeys> DeleteRangeAsync(
         string keyspace, KeyInterval keys, TimeSpan? timeout, CancellationToken cancellationToken) =>

@@ -142,7 +142,7 @@ internal sealed class MultiDcReminderTable(IServiceProvider services, IOptions<M
         List<ReminderEntry> rows = [];
         foreach (var keys in intervals)
         {
-            await foreach (var entry in source.Keyspace.ScanAsync(keys, cancellationToken).ConfigureAwait(false))
+            await foreach (var entry in source.Keyspace.ScanPagedAsync(keys, cancellationToken).ConfigureAwait(false))
             {
                 rows.Add(StoredReminder.Read(entry));
             }

@@ -17,7 +17,7 @@ internal sealed record RunningSilo(string Cluster, string Address, string Host, 
 
     public static async Task<StoredSilo[]> ReadAllAsync(ApplicationRecords records, CancellationToken cancellationToken)
     {
-        var entries = await records.Keyspace.ScanAsync(records.Keys.AllRunning, cancellationToken).ToListAsync(cancellationToken)
+        var entries = await records.Keyspace.ScanPagedAsync(records.Keys.AllRunning, cancellationToken).ToListAsync(cancellationToken)
             .ConfigureAwait(false);
         return
         [

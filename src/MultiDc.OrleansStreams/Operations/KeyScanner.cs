@@ -13,7 +13,8 @@ internal interface IKeyScanner
 
 internal sealed class KeyScanner(MultiDcKeyspace keyspace, CancellationToken stop) : IKeyScanner
 {
-    public IAsyncEnumerable<KeyValueEntry> ScanAsync(string prefix, string? after) => keyspace.ScanAsync(IntervalOf(prefix, after), stop);
+    public IAsyncEnumerable<KeyValueEntry> ScanAsync(string prefix, string? after) =>
+        keyspace.ScanPagedAsync(IntervalOf(prefix, after), stop);
 
     public IAsyncEnumerable<KeyValueEntry> ScanWithoutValuesAsync(string prefix, string? after) =>
         keyspace.Client.ScanWithoutValuesAsync(keyspace.Name, IntervalOf(prefix, after), stop);

@@ -38,12 +38,12 @@ internal sealed class StreamDeletion(MultiDcKeyspace keyspace, StreamKeys keys, 
             found[one.Name.Text] = new(one.Name.Text, one.RetainedEvents, one.Subscriptions.Count, 0, 0);
         }
 
-        await foreach (var parked in fresh.ScanAsync(keys.AllParked, stop).Select(EventValue.HeaderOf<ParkedHeader>))
+        await foreach (var parked in fresh.ScanPagedAsync(keys.AllParked, stop).Select(EventValue.HeaderOf<ParkedHeader>))
         {
             Count(parked.Stream, static before => before with { Parked = before.Parked + 1 });
         }
 
-        await foreach (var entry in fresh.ScanAsync(keys.AllOutboxes(provider), stop).Select(EventValue.HeaderOf<StreamAddress>))
+        await foreach (var entry in fresh.ScanPagedAsync(keys.AllOutboxes(provider), stop).Select(EventValue.HeaderOf<StreamAddress>))
         {
             Count(entry.Stream, static before => before with { OutboxEntries = before.OutboxEntries + 1 });
         }
@@ -94,7 +94,7 @@ internal sealed class StreamDeletion(MultiDcKeyspace keyspace, StreamKeys keys, 
                 && await editor.TryDeleteHeadAsync(last, stop));
     }
 
-    private ValueTask<List<Guid>> ListSubscriptionsAsync(string tag, CancellationToken stop) => fresh.ScanAsync(keys.Head(tag), stop)
+    private ValueTask<List<Guid>> ListSubscriptionsAsync(string tag, CancellationToken stop) => fresh.ScanPagedAsync(keys.Head(tag), stop)
         .Where(entry => StoredValue.KeyOf(entry) != keys.Head(tag))
         .Select(static entry => StoredValue.JsonOf<SubscriptionRecord>(entry).Subscriber.Id).ToListAsync(stop);
 }

@@ -68,7 +68,7 @@ internal sealed class StuckEvents(MultiDcKeyspace keyspace, StreamKeys keys, Tim
 
         var subscription = new Subscription(record, new());
         var from = keys.RecordsFrom(tag, Math.Max(record.Cursor.Number, head.Deleted.Number + 1));
-        var records = fresh.ScanAsync(KeyInterval.Between(from, keys.RecordsFrom(tag, head.Last.Number + 1)), stop);
+        var records = fresh.ScanPagedAsync(KeyInterval.Between(from, keys.RecordsFrom(tag, head.Last.Number + 1)), stop);
         return await records.Select(EventValue.RecordOf)
             .SelectMany(static stored => stored.Events.Select((_, index) => (StoredEvent?)stored[index]))
             .FirstOrDefaultAsync(one => one is { } next && next.Position > record.Cursor && subscription.IsMeantForSubscriber(next), stop);

@@ -29,7 +29,7 @@ internal sealed class StreamKeyspace(IServiceProvider services, MultiDcProviderO
     public string Name => place.Keyspace;
 
     public IAsyncEnumerable<KeyValueEntry> ScanAsync(KeyInterval keys, CancellationToken cancellationToken = default) =>
-        Client.ScanRangeAsync(Name, keys, false, scans.CallTimeout, cancellationToken);
+        Client.ScanPagedAsync(Name, keys, false, scans.CallTimeout, cancellationToken);
 
     /// <summary>The local replica answers if it has the given write. Without one, the scan is linearizable.</summary>
     public IAsyncEnumerable<KeyValueEntry> ScanSinceAsync(KeyInterval keys, string written, ulong revision) =>

@@ -139,6 +139,8 @@ internal sealed partial class PumpLoop
 
     public LogIndex LastChange => stateMachine.LastChange;
 
+    public LogIndex LastTransaction => stateMachine.LastTransaction;
+
     /// <inheritdoc cref="KeyValueStateMachine.CreateClosings"/>
     public WriteCommand[] CreateClosings(LogIndex upTo) => stateMachine.CreateClosings(upTo);
 

@@ -70,6 +70,9 @@ internal sealed partial class ReplicaPump : IAsyncDisposable
     /// <inheritdoc cref="KeyValueStateMachine.LastChange"/>
     public LogIndex LastChange => loop.LastChange;
 
+    /// <inheritdoc cref="KeyValueStateMachine.LastTransaction"/>
+    public Revision LastTransaction => new(loop.LastTransaction.Value);
+
     /// <inheritdoc cref="WritePause"/>
     public WritePause Pause => loop.Pause;
 

@@ -6,8 +6,8 @@ using MultiDc.Storage;
 namespace MultiDc.Server.Serving;
 
 /// <summary>
-/// Turns the page of a client that only counts into a much longer one. The page was read linearizably, so any later state is fresh enough
-/// for the rest. The pump only opens a view. If the silo is busy with other counts, the page stays as short as it is.
+/// Replaces the page of a client that only counts with a much longer one. The page was read linearizably, so any later state is fresh
+/// enough. The pump only opens a view. If the silo is busy with other counts, the page stays as short as it is.
 /// </summary>
 internal sealed class KeyCounter(ReplicaPump pump, TimeProvider time)
 {
@@ -45,10 +45,8 @@ internal sealed class KeyCounter(ReplicaPump pump, TimeProvider time)
 
         try
         {
-            var rest = request with { After = last.Key };
-            return await pump.ReadOwnStateAsync(state => ValueTask.FromResult<Rest?>(Open(state, rest)), static _ => null) is { } opened
-                ? await CountAsync(opened, page, length - time.GetElapsedTime(startedAt))
-                : page;
+            var opened = await pump.ReadOwnStateAsync(state => ValueTask.FromResult(Open(state, request, last.Key)), static _ => null);
+            return opened is null ? page : await CountAsync(opened, page, length - time.GetElapsedTime(startedAt));
         }
         catch (Exception exception) when (exception is FencedException or ObjectDisposedException or IOException)
         {
@@ -62,44 +60,51 @@ internal sealed class KeyCounter(ReplicaPump pump, TimeProvider time)
     }
 
     private ScanReply? CountAll(IReplicaState state) => pump.Size.Current is { } size && pump.Open.ListWritten().Length == 0
-        ? new([], false, null, new(state.Applied.Value)) { KeysLeftOut = size.Keys }
+        ? new([], false, null, new(state.Applied.Value)) { KeysLeftOut = size.Keys, LastTransaction = pump.LastTransaction }
         : null;
 
-    // The count ends before the first key that an intent writes. The next page waits for that one.
-    private Rest Open(IReplicaState state, ScanRequest keys)
+    // The count ends before the first key that an intent writes, and the next page waits for that one. Null if that gains nothing.
+    private Opened? Open(IReplicaState state, ScanRequest keys, ReadOnlyMemory<byte> lastOfPage)
     {
         var isCut = false;
         foreach (var (key, _) in pump.Open.ListWritten())
         {
-            if (KeyValueReader.Covers(keys, key.Span))
+            if (keys.Covers(key.Span))
             {
                 (keys, isCut) = (keys with { Before = key }, true);
             }
         }
 
-        return new(state.OpenView(), keys, isCut);
+        return keys.Covers(lastOfPage.Span) ? new(state.OpenView(), keys, isCut, pump.LastTransaction) : null;
     }
 
-    private async Task<ScanReply> CountAsync(Rest rest, ScanReply page, TimeSpan length)
+    // It counts the page's keys again, because the client corrects each page from one revision.
+    private async Task<ScanReply> CountAsync(Opened opened, ScanReply page, TimeSpan length)
     {
-        using var view = rest.View;
-        var (startedAt, count, hasMore, last) = (time.GetTimestamp(), 0L, rest.IsCut, default(StateRow));
-        await foreach (var row in view.ScanUncachedAsync(KeyValueReader.FirstRow(rest.Keys), KeyValueReader.EndOf(rest.Keys)))
+        using var view = opened.View;
+        var (startedAt, count, hasMore, last) = (time.GetTimestamp(), 0L, opened.IsCut, default(StateRow));
+        await foreach (var row in view.ScanUncachedAsync(KeyValueReader.FirstRow(opened.Keys), KeyValueReader.EndOf(opened.Keys)))
         {
             last = row;
-            if (++count % RowsBetweenChecks == 0 && time.GetElapsedTime(startedAt) >= length)
+            if (++count > page.KeysLeftOut && count % RowsBetweenChecks == 0 && time.GetElapsedTime(startedAt) >= length)
             {
                 hasMore = true;
                 break;
             }
         }
 
-        var end = count == 0 ? page.Entries[0] : StateRows.DecodeEntry(StateRows.KeyOfEntryRow(last.Key), last.Value);
+        if (count == 0)
+        {
+            return page;
+        }
+
+        var end = StateRows.DecodeEntry(StateRows.KeyOfEntryRow(last.Key), last.Value);
         return new(new[] { end with { Value = default } }, hasMore, null, new(view.Applied.Value))
         {
-            KeysLeftOut = page.KeysLeftOut + count,
+            KeysLeftOut = count - 1,
+            LastTransaction = opened.LastTransaction,
         };
     }
 
-    private sealed record Rest(IReplicaStateView View, ScanRequest Keys, bool IsCut);
+    private sealed record Opened(IReplicaStateView View, ScanRequest Keys, bool IsCut, Revision LastTransaction);
 }

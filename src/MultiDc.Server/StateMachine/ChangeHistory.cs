@@ -218,6 +218,11 @@ internal sealed partial class ChangeHistory
                     (found ??= []).Add(change);
                     foundBytes += change.ToldBytes;
                 }
+                else if (change.Transaction is { } part && found?[^1].Revision == change.Revision)
+                {
+                    // Only the last change of a revision names its transaction.
+                    found[^1] = found[^1] with { Transaction = part };
+                }
             }
 
             page = at == count ? new([], upTo, true, null) : new([], At(at - 1).Revision, false, null);
@@ -226,10 +231,10 @@ internal sealed partial class ChangeHistory
         if (filter.OnlyDeletes && page.IsLast && found?[^1].Revision != page.UpTo)
         {
             // A restore waits until its watch has passed its own writes. Clients return a revision without events immediately.
-            return page with { Revisions = [.. Group(found ?? [], tellsTransactions: false), new(page.UpTo, [])] };
+            return page with { Revisions = [.. Group(found ?? []), new(page.UpTo, [])] };
         }
 
-        return found is null ? page : page with { Revisions = Group(found, filter.TellsTransactions) };
+        return found is null ? page : page with { Revisions = Group(found) };
     }
 
     /// <summary>
@@ -289,13 +294,13 @@ internal sealed partial class ChangeHistory
         var after = from > 0 ? At(from - 1).Revision : compactedTo;
         from = IndexAfter(after);
         var recent = Enumerable.Range(from, end - from).Select(index => At(index)).Where(static one => !one.IsDeleteOfAbsentKey);
-        return new(after, Group([.. recent], tellsTransactions: true))
+        return new(after, Group([.. recent]))
         {
             TellsTransactions = after.Value >= transactionsAfter.Value,
         };
     }
 
-    private static List<WatchedRevision> Group(List<Change> changes, bool tellsTransactions)
+    private static List<WatchedRevision> Group(List<Change> changes)
     {
         var revisions = new List<WatchedRevision>();
         for (var i = 0; i < changes.Count;)
@@ -312,7 +317,7 @@ internal sealed partial class ChangeHistory
                 events[j - i] = changes[j].ToEvent();
             }
 
-            revisions.Add(new(changes[i].Revision, events) { Transaction = tellsTransactions ? changes[next - 1].Transaction : null });
+            revisions.Add(new(changes[i].Revision, events) { Transaction = changes[next - 1].Transaction });
             i = next;
         }
 

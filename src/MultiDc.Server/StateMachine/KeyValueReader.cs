@@ -57,11 +57,6 @@ internal static class KeyValueReader
         return new(entries, false, null, new(view.Applied.Value)) { IsBackwards = request.Backwards };
     }
 
-    /// <summary>True if the key is in what is left of a scan.</summary>
-    public static bool Covers(ScanRequest request, ReadOnlySpan<byte> key) => key.StartsWith(request.Prefix.Span)
-        && (request.After is not { } after || key.SequenceCompareTo(after.Span) > 0)
-        && (request.Before is not { } before || key.SequenceCompareTo(before.Span) < 0);
-
     public static ReadOnlyMemory<byte> EndOf(ScanRequest request)
     {
         var end = StateRows.AfterPrefix(request.Prefix.Span);

@@ -25,6 +25,9 @@ internal sealed partial class KeyValueStateMachine
     /// <summary>No key has changed after this index.</summary>
     public LogIndex LastChange { get; private set; }
 
+    /// <summary>No step of a transaction was applied after this index. Zero if the shard has never had one.</summary>
+    public LogIndex LastTransaction { get; private set; }
+
     private async ValueTask LoadTransactionsAsync(IReplicaStateView view)
     {
         var (intents, decisions) = (new List<Intent>(), new List<Decision>());
@@ -46,6 +49,7 @@ internal sealed partial class KeyValueStateMachine
 
         Open.Load(intents, decisions);
         LastChange = view.Applied;
+        LastTransaction = isMarked ? view.Applied : default;
     }
 
     /// <summary>The intents for which a write has to wait. Null if it need not wait.</summary>
@@ -79,6 +83,7 @@ internal sealed partial class KeyValueStateMachine
 
     private async ValueTask<Verdict> ApplyStepAsync(LogIndex index, TransactionStep step)
     {
+        LastTransaction = index;
         if (!isMarked)
         {
             isMarked = true;

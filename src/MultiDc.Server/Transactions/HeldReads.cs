@@ -99,14 +99,73 @@ internal sealed class HeldReads(TransactionSetup setup, TransactionWaits waiting
     }
 
     /// <summary>Reads a page or one look of a <see cref="Cut"/> from a fresh state, or says that it must wait.</summary>
-    public async ValueTask<ScanReply> ScanAsync(IReplicaState state, ScanRequest request) =>
-        CutLook.IsLook(request) && setup.Pump.Split.Refusal is null
-        ? setup.Pump.Pause.AddTo(CutLook.Answer(request, state.Applied, Open, setup.Pump.LastChange, setup.Pump.History))
-        : (await ReadPageAsync(state, request)).Page;
+    public async ValueTask<ScanReply> ScanAsync(IReplicaState state, ScanRequest request)
+    {
+        if (!CutLook.IsLook(request))
+        {
+            return (await ReadPageAsync(state, request)).Page;
+        }
+
+        return FindAwaited(request, state.Applied) is null ? Look(state, request) : new([], false, Held, new(state.Applied.Value));
+    }
 
     /// <summary>Completes a result of <see cref="ScanAsync"/>.</summary>
-    public ValueTask<ScanReply> WaitIfPageIsHeldAsync(ScanReply page, ScanRequest request, TimeSpan timeout) =>
-        page.Rejection is { MustWait: true } ? new(WaitAndScanAsync(request, timeout)) : new(page);
+    public ValueTask<ScanReply> WaitIfPageIsHeldAsync(ScanReply page, ScanRequest request, TimeSpan timeout)
+    {
+        if (page.Rejection is not { MustWait: true })
+        {
+            return new(page);
+        }
+
+        return CutLook.IsLook(request)
+            ? new(WaitAndLookAsync(request, new(page.Revision.Value), timeout))
+            : new(WaitAndScanAsync(request, timeout));
+    }
+
+    private ScanReply Look(IReplicaState state, ScanRequest request)
+    {
+        if (setup.Pump.Split.Refusal is { } refusal)
+        {
+            return new([], false, refusal);
+        }
+
+        var look = CutLook.Answer(request, state.Applied, Open, setup.Pump.LastChange, setup.Pump.History);
+        return setup.Pump.Pause.AddTo(look) with { LastTransaction = setup.Pump.LastTransaction };
+    }
+
+    private Intent? FindAwaited(ScanRequest look, LogIndex preparedUpTo) => look.AwaitsIntents
+        ? Array.Find(Open.ListWritten(), held => held.Writer.PreparedAt <= preparedUpTo && look.Covers(held.Key.Span)).Writer
+        : null;
+
+    /// <summary>Waits for the intents that were open when the look arrived. Later ones do not delay it, so it claims no keys.</summary>
+    private async Task<ScanReply> WaitAndLookAsync(ScanRequest request, LogIndex preparedUpTo, TimeSpan timeout)
+    {
+        var limit = new TimeLimit(setup.Time, timeout);
+        setup.OnWait?.Invoke(WaitingRequest.Scan);
+        using var place = waiting.TryEnter(request.Prefix.Length);
+        while (place is not null)
+        {
+            var reading = setup.Pump.ReadOwnStateAsync<(ScanReply Look, Intent? Awaited)>(
+                state => new((Look(state, request), FindAwaited(request, preparedUpTo))), static no => (new([], false, no), null));
+            if (!await limit.WaitAsync(reading, limit.Left))
+            {
+                return new([], false, NotRead);
+            }
+
+            var (look, awaited) = await reading;
+            if (awaited is null)
+            {
+                return look;
+            }
+
+            if (!await limit.WaitAsync(awaited.Ended, limit.LeftToWait))
+            {
+                return new([], false, Held with { Detail = DescribeWait(awaited) });
+            }
+        }
+
+        return new([], false, new(RejectionReason.Overloaded, waiting.Refusal));
+    }
 
     /// <summary>Waits until no intent is before the first key of the page, and reads it then.</summary>
     private async Task<ScanReply> WaitAndScanAsync(ScanRequest request, TimeSpan timeout)
@@ -148,12 +207,12 @@ internal sealed class HeldReads(TransactionSetup setup, TransactionWaits waiting
             return (new([], false, refusal), null);
         }
 
-        var page = await KeyValueReader.ScanAsync(state, request);
+        var page = await KeyValueReader.ScanAsync(state, request) with { LastTransaction = setup.Pump.LastTransaction };
         var direction = request.Backwards ? -1 : 1;
         (ReadOnlyMemory<byte> Key, Intent Writer)? first = null;
         foreach (var held in Open.ListWritten())
         {
-            if (KeyValueReader.Covers(request, held.Key.Span) && (first is not { } known || IsBefore(held.Key, known.Key)))
+            if (request.Covers(held.Key.Span) && (first is not { } known || IsBefore(held.Key, known.Key)))
             {
                 first = held;
             }

@@ -42,7 +42,7 @@ internal sealed class TransactionWaits(TransactionSetup setup)
         lock (access)
         {
             return claims.Count + claimedRanges.Count > 0 && KeyUse.Of(part).Any(use => claims.ContainsKey(use.Key)
-                || (use.IsWrite && claimedRanges.Exists(range => KeyValueReader.Covers(range, use.Key.Span))));
+                || (use.IsWrite && claimedRanges.Exists(range => range.Covers(use.Key.Span))));
         }
     }
 

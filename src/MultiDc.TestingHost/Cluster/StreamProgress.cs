@@ -16,7 +16,7 @@ internal sealed class StreamProgress(MultiDcKeyspace keyspace, ApplicationKeys k
         try
         {
             var before = await ReadHeadsAsync(pending);
-            if (await keyspace.ScanAsync($"{keys.AllStreams}outbox/").FirstOrDefaultAsync() is { } entry)
+            if (await keyspace.ScanPagedAsync($"{keys.AllStreams}outbox/").FirstOrDefaultAsync() is { } entry)
             {
                 pending.Add($"the outbox entry {StoredValue.KeyOf(entry)} has not reached its stream");
             }
@@ -40,7 +40,7 @@ internal sealed class StreamProgress(MultiDcKeyspace keyspace, ApplicationKeys k
     private async Task<List<Head>> ReadHeadsAsync(List<string> pending)
     {
         var heads = new List<Head>();
-        await foreach (var entry in keyspace.ScanAsync($"{keys.AllStreams}heads/"))
+        await foreach (var entry in keyspace.ScanPagedAsync($"{keys.AllStreams}heads/"))
         {
             if (entry.Key.Span.EndsWith("/"u8))
             {

@@ -69,6 +69,13 @@ internal class FaultyClient(MultiDcClient real, ClientFaults faults) : Delegatin
         return ScanAsync(keyspace, keys.Prefix, entries, cancellationToken);
     }
 
+    public override IAsyncEnumerable<KeyValueEntry> ScanPagedAsync(
+        string keyspace, KeyInterval keys, bool backwards, TimeSpan? timeout, CancellationToken cancellationToken)
+    {
+        var entries = Inner.ScanPagedAsync(keyspace, keys, backwards, timeout, cancellationToken);
+        return ScanAsync(keyspace, keys.Prefix, entries, cancellationToken);
+    }
+
     public override IAsyncEnumerable<KeyValueEntry> ScanAtLeastAsync(
         string keyspace, KeyInterval keys, WatchToken atLeast, TimeSpan? timeout, CancellationToken cancellationToken)
     {

@@ -44,11 +44,15 @@ internal sealed class MemoryReplica(MemorySystem system, ReplicaAddress address)
 
     public Task<ReadResult> ReadByFollowerAsync(Grains.ReadRequest request) => ReadAsync(request);
 
-    public Task<ScanReply> ScanAsync(ScanRequest request) => Task.FromResult(
-        system.Find(address.Shard) is not (_, var shard) ? new([], false, NotServed)
-        : RestoreGate.FindRefusal(Keyspace, request.Prefix.Span) is { } closed ? new([], false, closed)
-        : !CutLook.IsLook(request) ? shard.Read(state => KeyValueReader.ScanAsync(state, request))
-        : shard.Look(request));
+    public Task<ScanReply> ScanAsync(ScanRequest request)
+    {
+        if (RestoreGate.FindRefusal(Keyspace, request.Prefix.Span) is { } closed)
+        {
+            return Task.FromResult(new ScanReply([], false, closed));
+        }
+
+        return Task.FromResult(system.Find(address.Shard)?.Shard.Scan(request) ?? new([], false, NotServed));
+    }
 
     public Task<LeaseReply> ReadLeaseAsync(LeaseReadRequest request) =>
         Task.FromResult(system.Find(address.Shard)?.Shard.ReadLease(request.Lease) ?? new(null, NotServed));

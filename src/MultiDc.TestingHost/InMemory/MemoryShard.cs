@@ -83,11 +83,17 @@ internal sealed class MemoryShard : IDisposable
 
     public TReply Read<TReply>(Func<IReplicaState, ValueTask<TReply>> read) => Run(() => ResultOf(read(state)));
 
-    /// <summary>Takes one step of a cut.</summary>
-    public ScanReply Look(ScanRequest request)
+    /// <summary>Reads a page, or takes one step of a cut.</summary>
+    public ScanReply Scan(ScanRequest request)
     {
         pause.Take(request);
-        return Run(() => pause.AddTo(CutLook.Answer(request, state.Applied, machine.Open, machine.LastChange, History)));
+        return Run(() =>
+        {
+            var reply = CutLook.IsLook(request)
+                ? pause.AddTo(CutLook.Answer(request, state.Applied, machine.Open, machine.LastChange, History))
+                : ResultOf(KeyValueReader.ScanAsync(state, request));
+            return reply with { LastTransaction = new(machine.LastTransaction.Value) };
+        });
     }
 
     /// <summary>Completes when no cut pauses the writes of clients.</summary>

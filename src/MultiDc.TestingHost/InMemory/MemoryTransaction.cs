@@ -41,9 +41,9 @@ internal sealed class MemoryTransaction(MemorySystem system, KeyspaceDescriptor 
 
     private WriteResult Decide(WriteRequest request)
     {
-        // Each attempt leaves nothing behind, so all can have the same number. The only term of a shard in memory is 1.
-        var attempt = new AttemptId(plan.Decider, Term: 1, Number: 1);
+        // Scans tell transactions apart by their numbers. The only term of a shard in memory is 1.
         var decider = shards[plan.Decider].Shard;
+        var attempt = new AttemptId(plan.Decider, Term: 1, Number: decider.History.UpTo.Value);
         WriteResult[] votes = [.. plan.Participants.Select(at => shards[at].Shard.Write(plan.PrepareOf(attempt, at)))];
         var decide = plan.Decide(attempt, votes)
             ?? throw new InvalidOperationException($"a shard in memory has not voted: {string.Join(", ", votes.AsEnumerable())}");

@@ -34,9 +34,6 @@ internal sealed class BusySystem : FaultyClient, IMultiDcClient
     /// <summary>Called after a scan has returned a key.</summary>
     public Action<string> BeforeKey { get; set; } = static _ => { };
 
-    /// <summary>Called before a shard tells its revision.</summary>
-    public Action BeforeRevision { get; set; } = static () => { };
-
     /// <summary>Called before a cut is searched.</summary>
     public Action BeforeCut { get; set; } = static () => { };
 
@@ -139,7 +136,6 @@ internal sealed class BusySystem : FaultyClient, IMultiDcClient
     Task<ReadResult> IMultiDcClient.GetAsync(
         string keyspace, ReadOnlyMemory<byte> key, ReadLevel level, TimeSpan? timeout, CancellationToken cancellationToken)
     {
-        BeforeRevision();
         return TakeFailure() is { } failure
             ? Task.FromResult<ReadResult>(new ReadRejected(failure, "no leader"))
             : plain.GetAsync(keyspace, key, level, timeout, cancellationToken);
@@ -168,14 +164,14 @@ internal sealed class BusySystem : FaultyClient, IMultiDcClient
 
     IAsyncEnumerable<KeyValueEntry> IMultiDcClient.ScanAtLeastAsync(
         string keyspace, KeyInterval keys, WatchToken atLeast, TimeSpan? timeout, CancellationToken cancellationToken) =>
-        ((IMultiDcClient)this).ScanRangeAsync(keyspace, keys, false, timeout, cancellationToken);
+        ((IMultiDcClient)this).ScanPagedAsync(keyspace, keys, false, timeout, cancellationToken);
 
-    async IAsyncEnumerable<KeyValueEntry> IMultiDcClient.ScanRangeAsync(
+    async IAsyncEnumerable<KeyValueEntry> IMultiDcClient.ScanPagedAsync(
         string keyspace, KeyInterval keys, bool backwards, TimeSpan? timeout, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         await Task.Yield();
         ThrowFailure();
-        await foreach (var entry in plain.ScanRangeAsync(keyspace, keys, backwards, timeout, cancellationToken))
+        await foreach (var entry in plain.ScanPagedAsync(keyspace, keys, backwards, timeout, cancellationToken))
         {
             yield return entry;
             BeforeKey(entry.KeyText());

@@ -111,6 +111,18 @@ internal sealed class SizedSystem : IAsyncDisposable
             .EnsureSuccess().Output;
     }
 
+    /// <summary>Runs a command that must succeed, and whose output is too large for memory.</summary>
+    public async Task RunIntoAsync(string file, params string[] command)
+    {
+        string[] arguments =
+        [
+            "-c", "exec dotnet \"$@\" >\"$0\"", file, HostProcess.HostAssembly, .. command,
+            "--config", launcher.ClientConfigurationOf("dc1"),
+        ];
+        (await new TestProcess("sh", arguments) { Limit = TimeSpan.FromHours(2), Environment = CommandEnvironment }.RunAsync())
+            .EnsureSuccess();
+    }
+
     /// <summary>A leader that follows the load raises its term too, and would count as an election.</summary>
     public async Task PinLeadersAsync() =>
         Assert.IsAssignableFrom<Applied>(await Client.AlterKeyspaceAsync(Keyspace, new() { LeaderPolicy = Ring.LeaderPolicy.Stay }));

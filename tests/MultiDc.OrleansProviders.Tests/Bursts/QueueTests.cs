@@ -92,7 +92,7 @@ public sealed class QueueTests : ProviderTests
         using var gone = new CancellationTokenSource();
         var cancelled = Task.WhenAll(queued.GetStringAsync("a", gone.Token), queued.PutAsync("a", "never", gone.Token));
         var reads = Task.WhenAll("abab".Select(key => queued.GetStringAsync($"{key}")));
-        var scans = Task.WhenAll("aba".Select(key => queued.ScanAsync($"{key}").SingleAsync().AsTask()));
+        var scans = Task.WhenAll("aba".Select(key => queued.ScanPagedAsync($"{key}").SingleAsync().AsTask()));
         await gone.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled);
 
@@ -155,12 +155,12 @@ public sealed class QueueTests : ProviderTests
     /// <summary>Scans of all shards wait for the gate. The scans of one grain's keys have a hash tag, and do not.</summary>
     private sealed class BlockedScans(IMultiDcClient inner, Task gate) : DelegatingMultiDcClient(inner)
     {
-        public override async IAsyncEnumerable<KeyValueEntry> ScanRangeAsync(
+        public override async IAsyncEnumerable<KeyValueEntry> ScanPagedAsync(
             string keyspace, KeyInterval keys, bool backwards, TimeSpan? timeout,
             [EnumeratorCancellation] CancellationToken cancellationToken)
         {
             await (keys.From.Span.Contains((byte)'{') ? Task.CompletedTask : gate);
-            await foreach (var entry in Inner.ScanRangeAsync(keyspace, keys, backwards, timeout, cancellationToken))
+            await foreach (var entry in Inner.ScanPagedAsync(keyspace, keys, backwards, timeout, cancellationToken))
             {
                 yield return entry;
             }

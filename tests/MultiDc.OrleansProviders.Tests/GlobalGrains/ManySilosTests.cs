@@ -317,11 +317,11 @@ public sealed class ManySilosTests(ITestOutputHelper output) : ProviderTests
             return Inner.CountAsync(keyspace, keys, timeout, cancellationToken);
         }
 
-        public override IAsyncEnumerable<KeyValueEntry> ScanRangeAsync(
+        public override IAsyncEnumerable<KeyValueEntry> ScanPagedAsync(
             string keyspace, KeyInterval keys, bool backwards, TimeSpan? timeout, CancellationToken cancellationToken)
         {
             traffic.Note(listsOnly ? "list" : "scan", keys.From);
-            return Inner.ScanRangeAsync(keyspace, keys, backwards, timeout, cancellationToken).Select(entry =>
+            return Inner.ScanPagedAsync(keyspace, keys, backwards, timeout, cancellationToken).Select(entry =>
             {
                 traffic.Add(entry.Key.Length + (listsOnly ? 0 : entry.Value.Length));
                 return entry;

@@ -136,12 +136,12 @@ internal sealed class SteppedNetwork
             return await Inner.WriteAsync(keyspace, operation, timeout, cancellationToken).ConfigureAwait(false);
         }
 
-        public override async IAsyncEnumerable<KeyValueEntry> ScanRangeAsync(
+        public override async IAsyncEnumerable<KeyValueEntry> ScanPagedAsync(
             string keyspace, KeyInterval keys, bool backwards, TimeSpan? timeout,
             [EnumeratorCancellation] CancellationToken cancellationToken)
         {
             await network.AskStoreAsync("scan", keys.From).ConfigureAwait(false);
-            await foreach (var entry in Inner.ScanRangeAsync(keyspace, keys, backwards, timeout, cancellationToken).ConfigureAwait(false))
+            await foreach (var entry in Inner.ScanPagedAsync(keyspace, keys, backwards, timeout, cancellationToken).ConfigureAwait(false))
             {
                 yield return entry;
             }

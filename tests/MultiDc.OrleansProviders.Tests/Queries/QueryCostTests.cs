@@ -187,7 +187,7 @@ public sealed class QueryCostTests : QueryTests
             return Inner.GetAsync(keyspace, key, level, timeout, cancellationToken);
         }
 
-        public override IAsyncEnumerable<KeyValueEntry> ScanRangeAsync(
+        public override IAsyncEnumerable<KeyValueEntry> ScanPagedAsync(
             string keyspace, KeyInterval keys, bool backwards, TimeSpan? timeout, CancellationToken cancellationToken) =>
             throw new InvalidOperationException("A query must not scan all shards without counting.");
 

@@ -49,7 +49,7 @@ internal sealed class ReadmeExamples(IMultiDcClient carts, MultiDcLocks election
         var january = KeyInterval.Between("order/2026-01", "order/2026-02");   // or KeyInterval.OfPrefix("order/")
         await foreach (var order in shop.ScanAsync(january, backwards: true)) { /* the last one first */ }
 
-        long count = await shop.CountAsync(january);                           // no value crosses the network
+        long count = await shop.CountAsync(january);                           // does not read the values
         long deleted = await shop.DeleteRangeAsync(january);
         #endregion
         return (count, deleted);

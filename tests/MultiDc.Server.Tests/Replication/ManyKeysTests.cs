@@ -184,7 +184,7 @@ public sealed class ManyKeysTests : IDisposable
         Assert.Equal((1500, true, "k01499"), Count(all));
 
         time.AutoAdvanceAmount = TimeSpan.FromSeconds(1);
-        Assert.Equal((26, true, "k00025"), Count(all));
+        Assert.Equal((16, true, "k00015"), Count(all));
         while (lanes.Clients.CurrentCount > 0)
         {
             lanes.Clients.Wait();

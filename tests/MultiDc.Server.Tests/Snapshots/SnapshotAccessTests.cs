@@ -16,7 +16,7 @@ public sealed class SnapshotAccessTests(AccessCluster shared)
     private const string User = "auditor";
 
     [Fact]
-    public async Task A_reader_of_one_prefix_gets_snapshots_while_other_prefixes_change_but_cannot_pause_writes()
+    public async Task A_reader_of_one_prefix_gets_snapshots_and_whole_scans_but_cannot_pause_writes()
     {
         var cluster = shared.Cluster;
         await cluster.CreateKeyspaceAsync(new KeyspaceDescriptor(Keyspace, 4, []) { HasTransactions = true });
@@ -45,12 +45,15 @@ public sealed class SnapshotAccessTests(AccessCluster shared)
         Assert.Equal(RejectionReason.AccessDenied, (await RefusalAsync("", new())).Reason);
 
         own.StartWriters();
+        await own.CheckScansAsync(auditor, count: 20);
         var busy = await RefusalAsync("eu/", new());
         Assert.Equal((RejectionReason.Overloaded, true), (busy.Reason, busy.IsTransient));
         Assert.Contains("MayPauseWrites", busy.Message, StringComparison.Ordinal);
         var denied = await RefusalAsync("eu/", new() { MayPauseWrites = true });
         Assert.Equal(RejectionReason.AccessDenied, denied.Reason);
         Assert.EndsWith($"multidc access grant USER write {Keyspace}", denied.Message, StringComparison.Ordinal);
+        Assert.Contains("RequireOneInstant", busy.Message, StringComparison.Ordinal);
+        await own.CheckSnapshotsAsync(auditor, new() { RequireOneInstant = false }, count: 20);
 
         // On a slow machine the writers can leave a gap, in which a snapshot succeeds.
         async Task<MultiDcRejectedException> RefusalAsync(string prefix, SnapshotOptions options) =>

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Time.Testing;
 using MultiDc.Client;
+using MultiDc.Grains;
 using MultiDc.Ring;
 using MultiDc.Testing.Snapshots;
 
@@ -23,6 +24,43 @@ public sealed class SnapshotInMemoryTests : IDisposable
     }
 
     [Fact]
+    public async Task Under_eight_writers_scans_and_counts_are_whole_and_a_prefix_is_loaded_without_a_pause()
+    {
+        await using var bank = await SnapshotBank.OpenAsync(Client.Keyspace("default"), "account/");
+        bank.StartWriters();
+        await bank.CheckScansAsync(Client, count: 100);
+        await bank.CheckSnapshotsAsync(Client, new() { RequireOneInstant = false }, count: 30);
+    }
+
+    [Fact]
+    public async Task A_scan_and_a_count_show_the_batches_of_one_shard_whole_across_pages()
+    {
+        var keyspace = Client.Keyspace("default");
+        await Task.WhenAll(Enumerable.Range(1000, 3000).Select(number => keyspace.PutAsync($"{{t}}/m{number}", "1")));
+        await keyspace.PutAsync("{t}/a", "1");
+        using var stop = new CancellationTokenSource();
+        var moving = Task.Run(async () =>
+        {
+            for (var (from, to) = ("{t}/a", "{t}/z"); !stop.IsCancellationRequested; (from, to) = (to, from))
+            {
+                await Client.WriteAsync("default", BatchOperation.Of([], [Do.Delete(from), Do.Put(to, "1")]));
+                await Task.Yield();
+            }
+        });
+
+        var counts = new HashSet<long>();
+        for (var i = 0; i < 50; i++)
+        {
+            counts.Add(await keyspace.ScanAsync("{t}/").CountAsync());
+            counts.Add(await keyspace.CountAsync("{t}/"));
+        }
+
+        await stop.CancelAsync();
+        await moving;
+        Assert.Equal([3001], counts);
+    }
+
+    [Fact]
     public async Task The_example_of_the_page_loads_a_prefix_and_follows_it()
     {
         var shop = Client.Keyspace("default");
@@ -30,7 +68,7 @@ public sealed class SnapshotInMemoryTests : IDisposable
         await shop.PutAsync("price/milk", "1");
 
         #region snapshot
-        var snapshot = await shop.ReadSnapshotAsync("price/");
+        var snapshot = await shop.ReadSnapshotAsync("price/", new() { RequireOneInstant = false });
         var prices = snapshot.Entries.ToDictionary(entry => entry.KeyText(), entry => entry.ValueText());
         #endregion
 

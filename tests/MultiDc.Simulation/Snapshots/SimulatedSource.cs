@@ -55,23 +55,19 @@ internal sealed class SimulatedSource(SnapshotWorld world, SimulatedRouter route
         }
     }
 
-    public ShardScan Scan(
-        KeyspaceDescriptor keyspace, int number, ReadOnlyMemory<byte> prefix, Revision atLeast, CancellationToken cancellationToken)
+    public async Task<ScanReply> ReadPageAsync(
+        KeyspaceDescriptor keyspace, int number, ScanRequest page, Revision? atLeast, CancellationToken cancellationToken)
     {
-        var (shard, pageEntries) = (world.ShardAt(keyspace, number), random.PickOf(1, 2, 100));
-        return new(new(prefix, null, pageEntries, default), async next =>
+        var (shard, request) = (world.ShardAt(keyspace, number), page with { MaxEntries = random.PickOf(1, 2, 100, 100) });
+        var reply = atLeast is null ? null : await router.SendAsync(
+            shard, random.Next(ShardWorld.Places.Length), "a page of any age", (to, _) => to.ScanOwnAsync(request),
+            world.Events.Now + Timeout);
+        if (reply is not { Rejection: null } || reply.Revision.Value < atLeast?.Value)
         {
-            var request = next with { MaxEntries = pageEntries };
-            var page = await router.SendAsync(
-                shard, random.Next(ShardWorld.Places.Length), "a page of any age", (to, _) => to.ScanOwnAsync(request),
-                world.Events.Now + Timeout);
-            if (page is not { Rejection: null } || page.Revision.Value < atLeast.Value)
-            {
-                page = await AskLeaderAsync(shard, request, Timeout);
-            }
+            reply = await AskLeaderAsync(shard, request, Timeout);
+        }
 
-            return page.Rejection is { } rejection ? throw new MultiDcUnavailableException(rejection.Reason, rejection.Detail) : page;
-        });
+        return reply.Rejection is { } rejection ? throw new MultiDcUnavailableException(rejection.Reason, rejection.Detail) : reply;
     }
 
     public async Task<ScanReply> LookAsync(
@@ -79,7 +75,7 @@ internal sealed class SimulatedSource(SnapshotWorld world, SimulatedRouter route
     {
         // Some shards report neither prefixes nor rests.
         var shard = world.ShardAt(keyspace, number);
-        var isOld = world.Plan.Clients % 3 == 0 && shard % 2 == 0;
+        var isOld = world.Plan.Clients % 3 == 0 && shard % 2 == 0 && !step.AwaitsIntents;
         var look = await AskLeaderAsync(shard, isOld ? step with { Prefix = default, LookedAt = null } : step, timeout);
         if (look.IsPaused && step.Cut == CutStep.Pause)
         {

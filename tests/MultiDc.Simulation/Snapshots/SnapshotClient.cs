@@ -7,7 +7,7 @@ using static MultiDc.Simulation.Transactions.TransactionText;
 
 namespace MultiDc.Simulation.Snapshots;
 
-/// <summary>Reads snapshots with the product's code. Each goes to the ledger, and into the history as a read-only transaction.</summary>
+/// <summary>Reads snapshots and scans with the product's code. Each goes to its ledger, and into the history.</summary>
 internal sealed class SnapshotClient
 {
     private readonly SnapshotWorld world;
@@ -31,7 +31,7 @@ internal sealed class SnapshotClient
         {
             await world.DelayAsync(random.Around(world.Plan.MeanThinkTime));
             var prefix = random.PickOf("", "k/", "k/", "k/", "k/a", "k/c", "k/d-");
-            await TryReadAsync(prefix, mayPause: random.OneIn(3));
+            await (random.OneIn(3) ? TryReadAsync(prefix, mayPause: random.OneIn(3)) : TryScanAsync(prefix));
         }
     }
 
@@ -39,12 +39,10 @@ internal sealed class SnapshotClient
     public async Task<bool> TryReadAsync(string prefix, bool mayPause)
     {
         var (start, begunAt) = (NowNanoseconds, world.States.Now);
-        var call = new SnapshotCall(
-            SplitWorld.Bytes(prefix), new() { MayPauseWrites = mayPause }, source.Timeout, world.Clock, random.NextFraction);
         KeyspaceSnapshot snapshot;
         try
         {
-            snapshot = await SnapshotReader.ReadAsync(source, call, CancellationToken.None);
+            snapshot = await SnapshotReader.ReadAsync(source, CallOf(prefix), new() { MayPauseWrites = mayPause }, CancellationToken.None);
         }
         catch (MultiDcUnavailableException refusal) when (refusal.Reason is RejectionReason.Unavailable or RejectionReason.Overloaded)
         {
@@ -56,10 +54,47 @@ internal sealed class SnapshotClient
         world.Conversation.Tell($"client {number} has a snapshot of '{prefix}' at {snapshot.Token}");
         world.Counts.Hit(snapshot.Token.ShardCount == 2 ? "SnapshotOfParents" : "SnapshotOfChildren");
         world.States.Check(snapshot, prefix, begunAt);
-        var values = snapshot.Entries.ToDictionary(static entry => Text(entry.Key), static entry => entry.Value);
-        var reads = SplitClient.ListsOf(world.Stem).Where(key => key.StartsWith(prefix, StringComparison.Ordinal))
-            .Select(ListStep (key) => new ListRead(key, SplitClient.NumbersOf(values.GetValueOrDefault(key))));
+        var reads = ListsIn(snapshot.Entries, prefix).Select(static ListStep (list) => new ListRead(list.Key, list.Value));
         world.History.Add(new(number, start, NowNanoseconds, OperationResult.Ok, [.. reads]));
         return true;
+    }
+
+    // A scan is not one instant, so each of its lists goes into the history as a read of its own.
+    private async Task TryScanAsync(string prefix)
+    {
+        var start = NowNanoseconds;
+        var call = CallOf(prefix, backwards: random.OneIn(3)) with { MemoryBytes = random.OneIn(20) ? 1 : 1 << 20 };
+        var entries = new List<KeyValueEntry>();
+        try
+        {
+            await foreach (var entry in SnapshotReader.ScanAsync(source, call, CancellationToken.None))
+            {
+                entries.Add(entry);
+            }
+        }
+        catch (MultiDcUnavailableException refusal) when (refusal.Reason == RejectionReason.Unavailable)
+        {
+            world.Counts.Hit("ScanUnavailable");
+            return;
+        }
+
+        var lists = ListsIn(entries, prefix);
+        world.Conversation.Tell($"client {number} has scanned '{prefix}'");
+        world.Counts.Hit("Scanned");
+        world.Scans.Note(lists);
+        foreach (var (key, numbers) in lists)
+        {
+            world.History.Add(new(number, start, NowNanoseconds, OperationResult.Ok, [new ListRead(key, numbers)]));
+        }
+    }
+
+    private SnapshotCall CallOf(string prefix, bool backwards = false) => new(
+        new(SplitWorld.Bytes(prefix), null, 100, default) { Backwards = backwards }, source.Timeout, world.Clock, random.NextFraction);
+
+    private Dictionary<string, long[]> ListsIn(IEnumerable<KeyValueEntry> entries, string prefix)
+    {
+        var values = entries.ToDictionary(static entry => Text(entry.Key), static entry => entry.Value);
+        return SplitClient.ListsOf(world.Stem).Where(key => key.StartsWith(prefix, StringComparison.Ordinal))
+            .ToDictionary(static key => key, key => SplitClient.NumbersOf(values.GetValueOrDefault(key)));
     }
 }

@@ -16,6 +16,7 @@ internal static class SnapshotRun
     {
         SnapshotClient[] clients = [new(world, FirstClient), new(world, FirstClient + 1)];
         SplitRun.Go(world, [clients[0].WorkAsync, clients[1].WorkAsync]);
+        world.Scans.Check();
 
         // A replica that stays down can cost a call its timeout, and keys may still expire.
         var finishing = world.WatchAsync(async () =>

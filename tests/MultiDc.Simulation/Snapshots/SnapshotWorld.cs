@@ -7,9 +7,15 @@ namespace MultiDc.Simulation.Snapshots;
 internal sealed class SnapshotWorld : SplitWorld
 {
     public SnapshotWorld(RunRandom random, TextWriter? log, bool splitsAgain)
-        : base(random, log, splitsAgain, stem: "k/") => States = new(this);
+        : base(random, log, splitsAgain, stem: "k/")
+    {
+        States = new(this);
+        Scans = new(this);
+    }
 
     public StateLedger States { get; }
+
+    public ScanLedger Scans { get; }
 
     public override void NoteState(ShardReplica replica, LogImage? log, StateTable state)
     {

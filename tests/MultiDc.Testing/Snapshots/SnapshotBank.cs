@@ -79,10 +79,7 @@ public sealed class SnapshotBank : IAsyncDisposable
             var snapshot = await reader.ReadSnapshotAsync(prefix, options);
             durations.Add(Stopwatch.GetElapsedTime(begunAt));
 
-            var keys = snapshot.Entries.Select(static entry => entry.KeyText()).ToArray();
-            var total = snapshot.Entries.Sum(static entry => long.Parse(entry.Value.Span, CultureInfo.InvariantCulture));
-            Assert.Equal((Keys, Accounts * Deposit), (keys.Length, total));
-            Assert.Equal(keys.Order(StringComparer.Ordinal), keys);
+            RequireWhole(snapshot.Entries);
             if (previous is not null)
             {
                 await FollowAsync(reader, previous, snapshot.Entries, snapshot.Token);
@@ -97,11 +94,32 @@ public sealed class SnapshotBank : IAsyncDisposable
         return durations.Order().ElementAt(count / 2);
     }
 
+    /// <summary>Requires that scans in both directions have the right total, and that counts have the right number.</summary>
+    public async Task CheckScansAsync(IMultiDcClient client, int count)
+    {
+        var reader = client.Keyspace(keyspace.Name).WithTimeout(Patience);
+        for (var i = 0; i < count; i++)
+        {
+            var backwards = i % 2 == 1;
+            var entries = await reader.ScanAsync(KeyInterval.OfPrefix(prefix), backwards).ToArrayAsync();
+            RequireWhole(backwards ? [.. Enumerable.Reverse(entries)] : entries);
+            Assert.Equal(Keys, await reader.CountAsync(prefix));
+        }
+    }
+
     /// <summary>Stops the writers.</summary>
     public async ValueTask DisposeAsync()
     {
         isWriting = false;
         await writing;
+    }
+
+    private static void RequireWhole(IReadOnlyList<KeyValueEntry> entries)
+    {
+        var keys = entries.Select(static entry => entry.KeyText()).ToArray();
+        var total = entries.Sum(static entry => long.Parse(entry.Value.Span, CultureInfo.InvariantCulture));
+        Assert.Equal((Keys, Accounts * Deposit), (keys.Length, total));
+        Assert.Equal(keys.Order(StringComparer.Ordinal), keys);
     }
 
     private string BadgeOf(int writer, int side) => $"{prefix}badge-{writer}-{side}";
@@ -148,7 +166,7 @@ public sealed class SnapshotBank : IAsyncDisposable
         using var patience = new CancellationTokenSource(Patience);
         await foreach (var batch in reader.WatchPrefixAsync(prefix, WatchStart.After(from.Token), patience.Token))
         {
-            var isBeyondEnd = batch.Revision.Value > end?.RevisionOf(batch.Shard.Number)?.Value;
+            var isBeyondEnd = end?.Contains(batch.Shard.Number, batch.Revision) == false;
             foreach (var change in isBeyondEnd ? [] : batch.Events)
             {
                 var key = change.KeyText();

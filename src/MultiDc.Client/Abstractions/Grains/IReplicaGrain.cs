@@ -336,6 +336,15 @@ internal sealed record ScanRequest : ITicketedRequest
     [Id(17)]
     internal bool ReportsTrackers { get; init; }
 
+    /// <summary>For <see cref="CutStep.Look"/>: true to wait until the intents that now write any of these keys have ended.</summary>
+    [Id(18)]
+    internal bool AwaitsIntents { get; init; }
+
+    /// <summary>True if the key is in what is left of the scan.</summary>
+    public bool Covers(ReadOnlySpan<byte> key) => key.StartsWith(Prefix.Span)
+        && (After is not { } after || key.SequenceCompareTo(after.Span) > 0)
+        && (Before is not { } before || key.SequenceCompareTo(before.Span) < 0);
+
     /// <summary>Returns the arguments of the constructor.</summary>
     public void Deconstruct(out ReadOnlyMemory<byte> Prefix, out ReadOnlyMemory<byte>? After, out int MaxEntries, out TimeSpan Timeout)
     {
@@ -403,6 +412,10 @@ internal sealed record ScanReply(
     /// <summary>The trackers of the indexes that the scan overlaps, at the page's revision.</summary>
     [Id(10)]
     internal IndexTracker[]? Trackers { get; init; }
+
+    /// <summary>For a linearizable page or look: no step of a transaction follows this revision. Zero if the shard never had one.</summary>
+    [Id(11)]
+    internal Revision LastTransaction { get; init; }
 }
 
 /// <summary>The status of a replica.</summary>

@@ -71,7 +71,7 @@ internal sealed record WatchReply(
 [GenerateSerializer, Immutable, Alias("MultiDc.WatchedRevision")]
 internal sealed record WatchedRevision([property: Id(0)] Revision Revision, [property: Id(1)] IReadOnlyList<WatchEvent> Events)
 {
-    /// <summary>See <see cref="WatchFilter.TellsTransactions"/>.</summary>
+    /// <summary>The transaction over several shards that has made this revision, if any.</summary>
     [Id(2)]
     internal TransactionPart? Transaction { get; init; }
 }

@@ -10,16 +10,24 @@ namespace MultiDc;
 /// The position of a watch: for each watched shard, the revision up to which all changes have been returned. Immutable. Its text,
 /// <c>w1:keyspace:shards:shard=revision,…:check</c>, can be stored, and used by another process in another datacenter.
 /// </summary>
+/// <remarks>
+/// The token of a snapshot can also name single later revisions that the snapshot contains, which a watch then skips. Its text begins with
+/// <c>w2</c>, and has <c>shard=revision+later+later</c>.
+/// </remarks>
 [System.Text.Json.Serialization.JsonConverter(typeof(Json.WatchTokenJsonConverter))]
 public sealed class WatchToken : IEquatable<WatchToken>
 {
     private const string Format = "w1";
+    private const string FormatWithLater = "w2";
 
     private readonly int first;
     private readonly ImmutableList<Revision> revisions;
+    private readonly ImmutableSortedSet<(int Shard, ulong Revision)> later;
 
-    private WatchToken(string keyspace, int shardCount, int first, ImmutableList<Revision> revisions) =>
-        (Keyspace, ShardCount, this.first, this.revisions) = (keyspace, shardCount, first, revisions);
+    private WatchToken(
+        string keyspace, int shardCount, int first, ImmutableList<Revision> revisions,
+        ImmutableSortedSet<(int Shard, ulong Revision)>? later = null) =>
+        (Keyspace, ShardCount, this.first, this.revisions, this.later) = (keyspace, shardCount, first, revisions, later ?? []);
 
     /// <summary>The name of the keyspace's shards, <see cref="Ring.KeyspaceDescriptor.Group"/>.</summary>
     public string Keyspace { get; }
@@ -51,9 +59,25 @@ public sealed class WatchToken : IEquatable<WatchToken>
 
     /// <summary>Returns a token that continues after this revision of one of the shards.</summary>
     /// <exception cref="ArgumentOutOfRangeException">The shard is not watched.</exception>
-    public WatchToken With(int shard, Revision revision) => RevisionOf(shard) is null
-        ? throw new ArgumentOutOfRangeException(nameof(shard), shard, "the shard is not watched")
-        : new(Keyspace, ShardCount, first, revisions.SetItem(shard - first, revision));
+    public WatchToken With(int shard, Revision revision)
+    {
+        if (RevisionOf(shard) is null)
+        {
+            throw new ArgumentOutOfRangeException(nameof(shard), shard, "the shard is not watched");
+        }
+
+        var left = later.IsEmpty ? later : later.Except(later.Where(one => one.Shard == shard && one.Revision <= revision.Value));
+        return new(Keyspace, ShardCount, first, revisions.SetItem(shard - first, revision), left);
+    }
+
+    /// <summary>True if the holder of this token has the changes of that revision.</summary>
+    internal bool Contains(int shard, Revision revision) =>
+        revision.Value <= RevisionOf(shard)?.Value || (!later.IsEmpty && later.Contains((shard, revision.Value)));
+
+    /// <summary>Returns a token that also contains these single revisions.</summary>
+    internal WatchToken Including(IEnumerable<(int Shard, Revision Revision)> single) => new(
+        Keyspace, ShardCount, first, revisions,
+        later.Union(single.Where(one => !Contains(one.Shard, one.Revision)).Select(static one => (one.Shard, one.Revision.Value))));
 
     /// <summary>Reads the text form.</summary>
     /// <exception cref="FormatException">The text is not a token, was changed, or comes from a later version.</exception>
@@ -65,7 +89,7 @@ public sealed class WatchToken : IEquatable<WatchToken>
     public static bool TryParse([NotNullWhen(true)] string? text, [NotNullWhen(true)] out WatchToken? token)
     {
         token = null;
-        if (text?.Split(':') is not [Format, var keyspace, var count, var shards, var check]
+        if (text?.Split(':') is not [(Format or FormatWithLater) and var format, var keyspace, var count, var shards, var check]
             || check != CheckOf(text.AsSpan(0, text.Length - check.Length - 1))
             || !Names.IsGroup(keyspace)
             || !TryParseNumber(count, out var shardCount)
@@ -75,10 +99,12 @@ public sealed class WatchToken : IEquatable<WatchToken>
         }
 
         var revisions = ImmutableList.CreateBuilder<Revision>();
+        var later = ImmutableSortedSet.CreateBuilder<(int Shard, ulong Revision)>();
         var first = -1;
         foreach (var pair in shards.Split(','))
         {
-            if (pair.Split('=') is not [var number, var revision]
+            if (pair.Split('=') is not [var number, var list]
+                || list.Split('+') is not [var revision, .. var singles]
                 || !TryParseNumber(number, out var shard)
                 || shard >= (ulong)shardCount
                 || !TryParseNumber(revision, out var value)
@@ -89,22 +115,38 @@ public sealed class WatchToken : IEquatable<WatchToken>
 
             first = first < 0 ? (int)shard : first;
             revisions.Add(new(value));
+            foreach (var single in singles)
+            {
+                if (!TryParseNumber(single, out var after) || after <= value)
+                {
+                    return false;
+                }
+
+                later.Add(((int)shard, after));
+            }
         }
 
-        token = revisions.Count == 1 || revisions.Count == (int)shardCount ? new(keyspace, (int)shardCount, first, revisions.ToImmutable()) : null;
-        return token is not null;
+        if ((revisions.Count != 1 && revisions.Count != (int)shardCount) || (format == Format) != (later.Count == 0))
+        {
+            return false;
+        }
+
+        token = new(keyspace, (int)shardCount, first, revisions.ToImmutable(), later.ToImmutable());
+        return true;
     }
 
     /// <inheritdoc/>
     public override string ToString()
     {
-        var text = $"{Format}:{Keyspace}:{ShardCount}:{string.Join(',', revisions.Select((revision, i) => $"{first + i}={revision}"))}";
+        var singles = later.ToLookup(static one => one.Shard, static one => $"+{one.Revision}");
+        var shards = revisions.Select((revision, i) => $"{first + i}={revision}{string.Concat(singles[first + i])}");
+        var text = $"{(later.IsEmpty ? Format : FormatWithLater)}:{Keyspace}:{ShardCount}:{string.Join(',', shards)}";
         return $"{text}:{CheckOf(text)}";
     }
 
     /// <inheritdoc/>
     public bool Equals(WatchToken? other) => other is not null && Keyspace == other.Keyspace && ShardCount == other.ShardCount && first == other.first
-        && (ReferenceEquals(revisions, other.revisions) || revisions.SequenceEqual(other.revisions));
+        && (ReferenceEquals(revisions, other.revisions) || revisions.SequenceEqual(other.revisions)) && later.SetEquals(other.later);
 
     /// <inheritdoc/>
     public override bool Equals(object? obj) => Equals(obj as WatchToken);

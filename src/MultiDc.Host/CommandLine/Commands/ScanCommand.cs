@@ -27,22 +27,51 @@ internal static class ScanCommand
         var keyspace = ClientCommand.KeyspaceOption();
         var command = new Command(
             "scan",
-            "Print keys and values in key order, separated by a tab. The scan reads one page at a time, so it can mix older and newer "
-            + "values. With --snapshot, it prints the keys of one instant, and then a token for 'multidc watch --from'.")
+            "Print keys and values in key order, separated by a tab. The result contains each batch and transaction completely or not at "
+            + "all. With --limit or --token, the scan returns single pages instead, which can mix older and newer values.")
         {
             prefix, limit, token, keyspace,
         };
         var snapshot = new SnapshotArguments();
         snapshot.AddTo(command, limit, token);
+        snapshot.AddForWatch(command);
         return command.Connected(surroundings, parsed =>
         {
             var begun = parsed.GetValue(token);
             var from = parsed.GetValue(prefix) is { } text ? Encoding.UTF8.GetBytes(text) : begun?.Prefix ?? default;
             var name = parsed.GetRequiredValue(keyspace);
-            return (work, cancellationToken) => snapshot.OptionsOf(parsed) is { } options
-                ? ReadSnapshotAsync(work, name, from, options, cancellationToken)
-                : ScanAsync(work, name, from, parsed.GetValue(limit) ?? long.MaxValue, begun, cancellationToken);
+            if (snapshot.OptionsOf(parsed) is { } options)
+            {
+                return (work, stop) => ReadSnapshotAsync(work, name, from, options, stop);
+            }
+
+            if (begun is null && parsed.GetValue(limit) is null)
+            {
+                return (work, stop) => ScanAllAsync(work, name, from, stop);
+            }
+
+            return (work, stop) => ScanAsync(work, name, from, parsed.GetValue(limit) ?? long.MaxValue, begun, stop);
         });
+    }
+
+    private static async Task<ExitCode> ScanAllAsync(
+        ClientWork work, string keyspace, ReadOnlyMemory<byte> prefix, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await foreach (var entry in work.Client.ScanAsync(keyspace, prefix, work.Timeout, cancellationToken).ConfigureAwait(false))
+            {
+                work.Results.Entry(entry);
+            }
+        }
+        catch (MultiDcUnavailableException exception)
+        {
+            work.Results.ScanRefused(exception.Reason, exception.Message);
+            return CommandOutcomes.ExitCodeOf(exception.Reason);
+        }
+
+        work.Results.ScanStopped(null);
+        return ExitCode.Done;
     }
 
     private static async Task<ExitCode> ReadSnapshotAsync(

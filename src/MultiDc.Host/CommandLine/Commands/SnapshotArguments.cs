@@ -3,7 +3,7 @@ using MultiDc.Client;
 
 namespace MultiDc.CommandLine.Commands;
 
-/// <summary>The options <c>--snapshot</c> and <c>--may-pause-writes</c> of the commands that read a prefix.</summary>
+/// <summary>The options <c>--snapshot</c>, <c>--may-pause-writes</c> and <c>--for-watch</c> of the commands that read a prefix.</summary>
 internal sealed class SnapshotArguments
 {
     private readonly Option<bool> snapshot = new("--snapshot")
@@ -16,6 +16,14 @@ internal sealed class SnapshotArguments
         Description = "With --snapshot: if the keys keep changing, briefly pause the keyspace's writes instead of failing. Requires the "
             + "'write' permission on the whole keyspace.",
     };
+
+    private readonly Option<bool> forWatch = new("--for-watch")
+    {
+        Description = "Print a token for 'multidc watch --from' after the keys, as --snapshot does. This works however busy the keys are. "
+            + "They must fit into 64 MiB of memory.",
+    };
+
+    private bool hasForWatch;
 
     /// <summary>Adds the options to a command, which refuses them together with the conflicting ones.</summary>
     public void AddTo(Command command, params Option[] conflicting)
@@ -30,14 +38,28 @@ internal sealed class SnapshotArguments
                 result.AddError("--may-pause-writes requires --snapshot");
             }
 
-            if (isSnapshot && Array.Find(conflicting, option => result.GetResult(option) is { Implicit: false }) is { } other)
+            var whole = hasForWatch && result.GetValue(forWatch) ? forWatch : snapshot;
+            if (result.GetValue(whole) && Array.Find(conflicting, option => result.GetResult(option) is { Implicit: false }) is { } other)
             {
-                result.AddError($"--snapshot reads the whole prefix, so it cannot be combined with {other.Name}");
+                result.AddError($"{whole.Name} reads the whole prefix, so it cannot be combined with {other.Name}");
             }
         });
     }
 
+    public void AddForWatch(Command command)
+    {
+        command.Options.Add(forWatch);
+        hasForWatch = true;
+    }
+
     /// <summary>Null if no snapshot was requested.</summary>
-    public SnapshotOptions? OptionsOf(ParseResult parsed) =>
-        parsed.GetValue(snapshot) ? new() { MayPauseWrites = parsed.GetValue(mayPause) } : null;
+    public SnapshotOptions? OptionsOf(ParseResult parsed)
+    {
+        if (parsed.GetValue(snapshot))
+        {
+            return new() { MayPauseWrites = parsed.GetValue(mayPause) };
+        }
+
+        return hasForWatch && parsed.GetValue(forWatch) ? new() { RequireOneInstant = false } : null;
+    }
 }

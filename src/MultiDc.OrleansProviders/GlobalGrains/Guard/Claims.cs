@@ -137,7 +137,7 @@ internal sealed class Claims(
     }
 
     private Task SweepAsync(int atOnce, CancellationToken cancellationToken) => Parallel.ForEachAsync(
-        sweeps.Client.ScanRangeAsync(options.Keyspace, KeyInterval.OfPrefix(sweeps.Keys.AllOwners), false, null, cancellationToken),
+        sweeps.Client.ScanPagedAsync(options.Keyspace, KeyInterval.OfPrefix(sweeps.Keys.AllOwners), false, null, cancellationToken),
         new ParallelOptions { MaxDegreeOfParallelism = atOnce, CancellationToken = cancellationToken },
         async (entry, stop) =>
         {

@@ -56,8 +56,8 @@ internal sealed class ApplicationRecords(MultiDcKeyspace keyspace, ApplicationKe
 
     private async Task<ApplicationView> ReadAllAsync(CancellationToken cancellationToken)
     {
-        var records = await keyspace.ScanAsync(keys.AllGlobal, cancellationToken).ToListAsync(cancellationToken).ConfigureAwait(false);
-        var locks = await keyspace.ScanAsync(AllSilos(keys), cancellationToken).ToListAsync(cancellationToken).ConfigureAwait(false);
+        var records = await keyspace.ScanPagedAsync(keys.AllGlobal, cancellationToken).ToListAsync(cancellationToken).ConfigureAwait(false);
+        var locks = await keyspace.ScanPagedAsync(AllSilos(keys), cancellationToken).ToListAsync(cancellationToken).ConfigureAwait(false);
         return ApplicationView.Of(keys, records, locks);
     }
 

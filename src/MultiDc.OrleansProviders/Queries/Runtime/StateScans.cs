@@ -40,7 +40,7 @@ internal sealed class StateScans(IMultiDcClient client, string keyspace, Applica
         var keys = IntervalOf(states.Prefix, afterKey is null ? null : [.. afterKey, 0]);
         if (!states.HasSiblings)
         {
-            return reader.DecodeAsync(client.Keyspace(keyspace).ScanAsync(keys, cancellationToken), cancellationToken);
+            return reader.DecodeAsync(client.Keyspace(keyspace).ScanPagedAsync(keys, cancellationToken), cancellationToken);
         }
 
         return ScanKeysAsync(keys, states.Prefix, cancellationToken).Chunk(KeysAtOnce)

@@ -1,11 +1,11 @@
-namespace MultiDc.Backup;
+namespace MultiDc.Client.Files;
 
-/// <summary>Files that end with their process, even if it is killed.</summary>
+/// <summary>Files that only their owner can read, and that end with their process even if it is killed.</summary>
 internal static class TemporaryFile
 {
     public static FileStream Open(string folder, int bufferBytes = 32 * 1024)
     {
-        var path = Path.Combine(folder, $"backup-{Guid.NewGuid():N}.tmp");
+        var path = Path.Combine(folder, $"multidc-{Guid.NewGuid():N}.tmp");
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.ReadWrite, BufferSize = bufferBytes };
         if (OperatingSystem.IsWindows())
         {
@@ -13,7 +13,8 @@ internal static class TemporaryFile
             return new(path, options);
         }
 
-        var file = PrivateFile.Open(path, options);
+        options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        var file = new FileStream(path, options);
         File.Delete(path);
         return file;
     }
