@@ -6,8 +6,8 @@ using MultiDc.Ring;
 namespace MultiDc.Backup;
 
 /// <summary>
-/// Makes a backup: copies all keyspaces, chooses a revision for each shard, waits until all changes up to there are copied too, and puts
-/// the parts together.
+/// Makes a backup: copies all keyspaces, chooses one instant for all their shards, waits until all changes up to there are copied too,
+/// and puts the parts together.
 /// </summary>
 /// <param name="work">What all keyspaces share.</param>
 /// <param name="clusterId">The name of the system.</param>
@@ -23,6 +23,7 @@ internal sealed class BackupCreation(BackupWork work, string clusterId, RingVers
     private readonly Dictionary<string, KeyspaceCopy> copies = new(StringComparer.Ordinal);
     private readonly Dictionary<string, KeyspaceBackup> registers = new(StringComparer.Ordinal);
     private readonly Dictionary<string, int> beginnings = new(StringComparer.Ordinal);
+    private DateTimeOffset registersReadAt;
 
     /// <summary>See <see cref="BackupManifest.Access"/>.</summary>
     public IReadOnlyList<Access.AccessRole>? Roles { get; init; }
@@ -48,15 +49,11 @@ internal sealed class BackupCreation(BackupWork work, string clusterId, RingVers
                     : await CompleteAsync(keyspace, moment.Revisions[keyspace.Name], cancellationToken).ConfigureAwait(false));
             }
 
-            if (moment is { IsExact: false, CutAt: { } cutAt })
-            {
-                work.Progress.Notice(
-                    $"{string.Join(", ", keyspaces.Where(static one => one.HasTransactions).Select(static one => one.Name))}: "
-                    + $"all shards are as they were at {BackupManifest.Precisely(cutAt)}, so no transaction is torn");
-            }
-
-            var id = BackupIds.Next(work.Folder.List(), moment.To);
-            var manifest = new BackupManifest(id, clusterId, startedAt, moment.From, moment.To, moment.IsExact, completed)
+            // Each register is read at a moment of its own, after that of the shards.
+            var isExact = !keyspaces.Exists(static keyspace => keyspace.HasRegisters);
+            var to = isExact ? moment.At : registersReadAt;
+            var manifest = new BackupManifest(
+                BackupIds.Next(work.Folder.List(), to), clusterId, startedAt, moment.At, to, isExact, completed)
             {
                 Access = Roles,
                 Identity = Identity,
@@ -183,15 +180,19 @@ internal sealed class BackupCreation(BackupWork work, string clusterId, RingVers
                 foreach (var keyspace in sharded)
                 {
                     current = keyspace;
+                    if (moment.Revisions[keyspace.Name].Keyspace != keyspace.Group)
+                    {
+                        throw BackupProblem.Of(keyspace.Name, RejectionReason.UnknownKeyspace, "it has other shards now");
+                    }
+
                     await copies[keyspace.Name].ReachAsync(moment.Revisions[keyspace.Name], cancellationToken).ConfigureAwait(false);
                 }
 
-                // Each register is read at a moment of its own, after that of the shards.
                 foreach (var keyspace in keyspaces.Where(static keyspace => keyspace.HasRegisters))
                 {
                     current = keyspace;
                     registers[keyspace.Name] = await RegisterCopy.RunAsync(work, keyspace, cancellationToken).ConfigureAwait(false);
-                    moment = moment with { To = time.GetUtcNow(), IsExact = false };
+                    registersReadAt = time.GetUtcNow();
                 }
 
                 // A keyspace that still exists now is the one that was read, because a new one of the same name has another group.
@@ -229,7 +230,7 @@ internal sealed class BackupCreation(BackupWork work, string clusterId, RingVers
 
     /// <summary>
     /// Replaces keyspaces that were dropped since they were listed by those that have their names now. Also replaces those that have got
-    /// transactions: their keys need not be read again, but their revisions must be a cut.
+    /// transactions: their keys need not be read again, but a restore must turn transactions on.
     /// </summary>
     /// <returns>True if there were any.</returns>
     private async Task<bool> ReplaceChangedAsync(List<KeyspaceDescriptor> keyspaces, CancellationToken cancellationToken)
@@ -293,7 +294,10 @@ internal sealed class BackupCreation(BackupWork work, string clusterId, RingVers
             revisions,
             parts.Sum(static part => (long)part.Keys),
             await ReadLeasesAsync(keyspace, parts, cancellationToken).ConfigureAwait(false),
-            parts);
+            parts)
+        {
+            IsOneMoment = true,
+        };
     }
 
     private async Task<Dictionary<LeaseOfShard, DateTimeOffset>> ReadLeasesAsync(

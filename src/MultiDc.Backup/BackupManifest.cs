@@ -21,6 +21,9 @@ internal sealed record KeyspaceBackup(
     /// <summary>True for a restore point whose shards were read at different moments, even if it has transactions.</summary>
     public bool IsStaggered { get; init; }
 
+    /// <summary>True if its shards are of one instant, even if the whole backup is not. Backups up to 0.6.0 do not say so.</summary>
+    public bool IsOneMoment { get; init; }
+
     public long Bytes => Parts.Sum(static part => (long)part.Bytes);
 
     /// <summary>The greatest revision of its shards.</summary>
@@ -37,9 +40,9 @@ internal sealed record KeyspaceBackup(
 /// <param name="Id">The name of the backup: when it began.</param>
 /// <param name="ClusterId">The system that was backed up.</param>
 /// <param name="StartedAt">When the backup began.</param>
-/// <param name="From">See <see cref="CommonMoment.From"/>.</param>
-/// <param name="To">See <see cref="CommonMoment.To"/>.</param>
-/// <param name="IsExact">See <see cref="CommonMoment.IsExact"/>.</param>
+/// <param name="From">It has all writes that were acknowledged before this.</param>
+/// <param name="To">It has no write that began after this.</param>
+/// <param name="IsExact">True if all keys are of one instant. Registers never are.</param>
 /// <param name="Keyspaces">The keyspaces.</param>
 internal sealed record BackupManifest(
     string Id, string ClusterId, DateTimeOffset StartedAt, DateTimeOffset From, DateTimeOffset To, bool IsExact,
@@ -103,7 +106,7 @@ internal sealed record BackupManifest(
                 "keyspace", ToJson(keyspace.Settings), keyspace.Revisions.ToString(), keyspace.Keys,
                 keyspace.Leases.OrderBy(static lease => lease.Key.Shard).ThenBy(static lease => lease.Key.Lease)
                     .ToDictionary(static lease => lease.Key.ToString(), static lease => lease.Value),
-                keyspace.IsStaggered));
+                keyspace.IsStaggered, keyspace.IsOneMoment && !IsExact));
             foreach (var part in keyspace.Parts)
             {
                 Line(new PartLine("part", part.Sha256, part.Bytes, part.Keys, part.Last));
@@ -195,7 +198,8 @@ internal sealed record BackupManifest(
     private sealed record KeyspaceLine(
         string Type, JsonElement Ring, string Revisions, long Keys,
         Dictionary<string, DateTimeOffset> Leases,
-        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool IsStaggered = false) : Line(Type)
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool IsStaggered = false,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool IsOneMoment = false) : Line(Type)
     {
         public KeyspaceBackup ToKeyspace()
         {
@@ -206,7 +210,7 @@ internal sealed record BackupManifest(
                     WatchToken.Parse(Revisions),
                     Keys,
                     Leases.ToDictionary(static lease => LeaseOfShard.Parse(lease.Key), static lease => lease.Value),
-                    new List<BackupPart>()) { IsStaggered = IsStaggered };
+                    new List<BackupPart>()) { IsStaggered = IsStaggered, IsOneMoment = IsOneMoment };
         }
     }
 

@@ -185,7 +185,7 @@ internal sealed class KeyspaceCopy : IAsyncDisposable
             begun.TrySetResult();
         }
 
-        var watch = reader.WatchAsync(position, tellsTransactions: false, WatchTimeout, stopping.Token);
+        var watch = reader.WatchAsync(position, WatchTimeout, stopping.Token);
         await foreach (var batch in watch.ConfigureAwait(false))
         {
             changes.Add(batch);

@@ -43,9 +43,9 @@ internal sealed class KeyspaceReader(SystemWork work, KeyspaceDescriptor keyspac
     /// <exception cref="WatchCompactedException">Silos have forgotten changes that are needed.</exception>
     /// <exception cref="MultiDcUnavailableException">A shard did not answer, or the keyspace no longer has these shards.</exception>
     public async IAsyncEnumerable<WatchBatch> WatchAsync(
-        WatchToken? after, bool tellsTransactions, TimeSpan? timeout, [EnumeratorCancellation] CancellationToken cancellationToken)
+        WatchToken? after, TimeSpan? timeout, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var all = WatchFilter.Prefix(default) with { MayLag = true, TellsTransactions = tellsTransactions };
+        var all = WatchFilter.Prefix(default) with { MayLag = true };
         var start = after is null ? WatchStart.Now : WatchStart.After(after);
         await foreach (var batch in work.Client.WatchAsync(keyspace.Name, all, start, timeout, cancellationToken).ConfigureAwait(false))
         {

@@ -15,7 +15,7 @@ internal static class StreamEntries
     {
         // Salvaged stores have no moment at all.
         var isCut = keyspace is { Settings.HasTransactions: true, IsStaggered: false } && manifest.From != DateTimeOffset.UnixEpoch;
-        if (manifest.IsExact || isCut || keyspace.Revisions.Shards.Count() == 1)
+        if (manifest.IsExact || keyspace.IsOneMoment || isCut || keyspace.Revisions.Shards.Count() == 1)
         {
             return null;
         }

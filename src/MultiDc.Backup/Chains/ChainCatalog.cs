@@ -23,7 +23,11 @@ internal sealed record PointQuery(
 /// <summary>A point for each keyspace.</summary>
 /// <param name="Points">By the names of their keyspaces.</param>
 /// <param name="Newest">The one that tells the most about the system.</param>
-internal sealed record PointChoice(IReadOnlyList<ChosenPoint> Points, ChainPoint Newest);
+internal sealed record PointChoice(IReadOnlyList<ChosenPoint> Points, ChainPoint Newest)
+{
+    /// <summary>The instant at which all keyspaces were as in these points. Null if there is none, as with registers.</summary>
+    public DateTimeOffset? Instant { get; init; }
+}
 
 /// <summary>Finds the points in a bucket.</summary>
 internal static class ChainCatalog
@@ -84,7 +88,6 @@ internal static class ChainCatalog
                     throw Wrong($"{BackupManifest.Precisely(query.At!.Value)} is in a gap of keyspace {Shown.Quoted(name)}: {gap}");
                 case { Chosen: { } point }:
                     points.Add(point);
-                    progress.Notice($"{name}: taking its restore point of {BackupManifest.Precisely(point.Segment.At)}");
                     break;
                 case null or { BeginsLater: true } when expectsAll && !query.IsForRights
                     && !await WasDroppedLaterAsync(bucket, query, entries[0].System, name, cancellationToken).ConfigureAwait(false):
@@ -97,6 +100,17 @@ internal static class ChainCatalog
                     progress.Notice(query.Keyspaces is null ? $"Left out: {lack}" : throw Wrong(lack));
                     break;
             }
+        }
+
+        var choice = new PointChoice(points, newest);
+        if (!query.IsForRights)
+        {
+            choice = await new CommonInstant(bucket, choice, progress).SettleAsync(cancellationToken).ConfigureAwait(false);
+        }
+
+        foreach (var (chain, point) in choice.Points)
+        {
+            progress.Notice($"{chain.Name.Keyspace}: taking its restore point of {BackupManifest.Precisely(point.At)}");
         }
 
         foreach (var dropped in entries.Where(entry => entry.Chosen is not null && !names.Contains(entry.Keyspace)))
@@ -115,7 +129,7 @@ internal static class ChainCatalog
             progress.Notice("These restore points have no users and permissions, because their writer could not see them");
         }
 
-        return new(points, newest);
+        return choice;
     }
 
     /// <summary>Asks which system is meant.</summary>

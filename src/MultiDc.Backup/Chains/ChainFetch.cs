@@ -23,8 +23,9 @@ internal sealed class ChainFetch(Bucket bucket, BackupFolder folder, Reporter pr
         var stamp = to.UtcDateTime.ToString(IdFormat, CultureInfo.InvariantCulture);
         var id = Enumerable.Range(1, int.MaxValue).Select(number => number == 1 ? stamp : $"{stamp}-{number}")
             .First(candidate => !File.Exists(folder.ManifestOf(candidate)));
-        var manifest =
-            new BackupManifest(id, choice.Newest.ClusterId, from, from, to, false, fetched.ConvertAll(static one => one.Keyspace))
+        var manifest = new BackupManifest(
+            id, choice.Newest.ClusterId, from, choice.Instant ?? from, to, choice.Instant is not null,
+            fetched.ConvertAll(static one => one.Keyspace))
         {
             Access = choice.Newest.Roles?.Where(role => isAll || fetched.Exists(one => one.Keyspace.Settings.Name == role.Keyspace))
                 .ToArray(),
@@ -52,6 +53,7 @@ internal sealed class ChainFetch(Bucket bucket, BackupFolder folder, Reporter pr
         await reader.ReadAsync(entry => writer.Add(entry)).ConfigureAwait(false);
         writer.Finish();
         var ends = ChainLeases.EndsOf(parts.SelectMany(static part => part.Leases), point, reader.LeaseLengths);
-        return (point, new(settings, point.Cut.Revisions, keys, ends, parts) { IsStaggered = !point.IsOneMoment });
+        var keyspace = new KeyspaceBackup(settings, point.Cut.Revisions, keys, ends, parts);
+        return (point, keyspace with { IsStaggered = !point.IsOneMoment, IsOneMoment = point.IsOneMoment });
     }
 }

@@ -13,7 +13,8 @@ internal sealed class ChainLog(ChainWork work, ChainName name, ChainHead? head, 
     private const int MaxOpenBytes = 16 * 1024 * 1024;
     private const int EarlyBytes = 64 * 1024;
 
-    private const int TransactionPartBytes = 160;
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan LookPause = TimeSpan.FromMilliseconds(50);
 
     private readonly Lock gate = new();
     private readonly SemaphoreSlim cutting = new(1);
@@ -23,12 +24,10 @@ internal sealed class ChainLog(ChainWork work, ChainName name, ChainHead? head, 
 
     private ArrayBufferWriter<byte> changes = new();
     private List<ChainPart> parts = [];
-    private List<SeenPart> seen = [];
     private WatchToken from = start;
     private SegmentLink? previous = head?.Link;
     private int nextNumber = head?.Number + 1 ?? 0;
     private int storedSegments = head?.Number + 1 ?? 0;
-    private volatile bool hasStreams = head?.Last.HasStreams ?? false;
 
     /// <summary>It has got all changes up to here.</summary>
     public WatchToken Position { get; private set; } = start;
@@ -41,22 +40,13 @@ internal sealed class ChainLog(ChainWork work, ChainName name, ChainHead? head, 
 
     public bool HasNews => OpenBytes > 0 || parts.Count > 0;
 
-    public bool HasStreams => hasStreams;
-
-    private int OpenBytes => changes.WrittenCount + (seen.Count * TransactionPartBytes);
+    private int OpenBytes => changes.WrittenCount;
 
     /// <summary>Must see each entry of the scan and of the watch.</summary>
-    public void Note(in BackupEntry entry)
-    {
-        leases.Note(entry);
-        if (!hasStreams && StreamEntries.Contains(entry))
-        {
-            hasStreams = true;
-        }
-    }
+    public void Note(in BackupEntry entry) => leases.Note(entry);
 
     /// <summary>Adds a revision, and cuts a segment whenever one is full.</summary>
-    public async Task AddAsync(WatchBatch batch, SeenPart? transaction, CancellationToken cancellationToken)
+    public async Task AddAsync(WatchBatch batch, CancellationToken cancellationToken)
     {
         // A revision can be larger than an object, so it can span segments. Position moves only after its last change: until then no
         // point contains the revision, and a successor reads all of it again.
@@ -68,9 +58,25 @@ internal sealed class ChainLog(ChainWork work, ChainName name, ChainHead? head, 
             }
         }
 
-        if (EndRevision(batch.Token, transaction))
+        if (EndRevision(batch.Token))
         {
             await CutAsync(null, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Waits until the watch has passed these revisions.</summary>
+    /// <exception cref="BackupException">That takes too long.</exception>
+    public async Task ReachAsync(WatchToken goal, CancellationToken cancellationToken)
+    {
+        var begunAt = work.Time.GetTimestamp();
+        while (!ExactCut.Reaches(Position, goal))
+        {
+            if (work.Time.GetElapsedTime(begunAt) >= Patience)
+            {
+                throw BackupProblem.Of(name.Keyspace, RejectionReason.Unavailable, "its changes do not arrive");
+            }
+
+            await Task.Delay(LookPause, work.Time, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -151,18 +157,12 @@ internal sealed class ChainLog(ChainWork work, ChainName name, ChainHead? head, 
     }
 
     // Returns true if it is time to cut.
-    private bool EndRevision(WatchToken position, SeenPart? transaction)
+    private bool EndRevision(WatchToken position)
     {
         lock (gate)
         {
-            var before = OpenBytes;
-            if (transaction is not null)
-            {
-                seen.Add(transaction);
-            }
-
             Position = position;
-            return OpenBytes >= (work.AddOpenBytes(OpenBytes - before) > MaxOpenBytes ? EarlyBytes : FullBytes);
+            return OpenBytes >= (work.AddOpenBytes(0) > MaxOpenBytes ? EarlyBytes : FullBytes);
         }
     }
 
@@ -180,13 +180,12 @@ internal sealed class ChainLog(ChainWork work, ChainName name, ChainHead? head, 
     {
         lock (gate)
         {
-            var segment = new Segment(from, Position, parts, Scan, leases.Take(), previous, seen, point)
+            var segment = new Segment(from, Position, parts, Scan, leases.Take(), previous, Point: point)
             {
                 Changes = changes.WrittenMemory,
-                HasStreams = hasStreams,
             };
             work.AddOpenBytes(-OpenBytes);
-            (from, changes, parts, seen) = (Position, new(), [], []);
+            (from, changes, parts) = (Position, new(), []);
             return segment;
         }
     }

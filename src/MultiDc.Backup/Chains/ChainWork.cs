@@ -44,6 +44,7 @@ internal sealed class ChainWork(SystemWork source, Bucket bucket, Spool spool, s
 {
     // One chain is read back at a time, so that verification needs little memory and never holds back a scan.
     private readonly SemaphoreSlim readBacks = new(1);
+    private InstantFinder? instants;
     private long openBytes;
     private string? rolesNotice;
 
@@ -67,6 +68,9 @@ internal sealed class ChainWork(SystemWork source, Bucket bucket, Spool spool, s
 
     /// <summary>Each scan needs about 64 MiB. With two, a large keyspace does not hold back all others.</summary>
     public SemaphoreSlim Scans { get; } = new(2);
+
+    /// <summary>Gives all chains the same instants for their restore points.</summary>
+    public InstantFinder Instants => LazyInitializer.EnsureInitialized(ref instants, () => new(this));
 
     /// <summary>Limits how fast chains are read back.</summary>
     public RateLimit ReadBackRate { get; init; } = source.Rate;
@@ -203,6 +207,7 @@ internal sealed class ChainWork(SystemWork source, Bucket bucket, Spool spool, s
     {
         Observer?.OnProblem(this, null);
         Scans.Dispose();
+        instants?.Dispose();
         readBacks.Dispose();
     }
 }

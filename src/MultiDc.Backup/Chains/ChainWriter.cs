@@ -22,7 +22,6 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
     private readonly TaskCompletionSource finishing = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly KeyspaceReader reader = new(work.Source, keyspace);
     private readonly ChainLeases leases = new(work.Source, keyspace, head?.Last.Leases);
-    private readonly ulong[] lastChanges = new ulong[keyspace.ShardCount];
     private readonly DateTimeOffset startedAt = work.Time.GetUtcNow();
     private ChainLog? opened;
     private ChainPoint? written;
@@ -39,6 +38,9 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
     public DateTimeOffset? StoredUpTo { get; private set; }
 
     public bool IsFinished { get; private set; }
+
+    /// <summary>True if the other keyspaces did not wait for the instant of its last point.</summary>
+    public bool WasAlone { get; private set; }
 
     public bool IsAbandoned => isAbandoned;
 
@@ -108,6 +110,7 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
         {
             EndTurn();
             work.Observer?.OnProblem(this, null);
+            work.Observer?.OnProblem(leases, null);
         }
     }
 
@@ -117,11 +120,10 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
         using var late = new CancellationTokenSource(Timeout.InfiniteTimeSpan, work.Time);
         using var registration = cancellationToken.Register(() => late.CancelAfter(Grace));
         await (head is null ? log.CutAsync(null, cancellationToken) : Task.CompletedTask).ConfigureAwait(false);
-        var finder = new PointFinder(work, log, head?.AfterCut);
         var uploading = log.UploadAsync(NoteStored, late.Token);
-        var watching = keyspace.HasRegisters ? Task.Delay(Timeout.Infinite, stopping.Token) : WatchAsync(log, finder, stopping.Token);
+        var watching = keyspace.HasRegisters ? Task.Delay(Timeout.Infinite, stopping.Token) : WatchAsync(log, stopping.Token);
         var scanning = log.Scan.IsDone ? Task.CompletedTask : ScanAsync(log, stopping.Token);
-        var pointing = MakePointsAsync(log, finder, scanning, stopping.Token);
+        var pointing = MakePointsAsync(log, scanning, stopping.Token);
         var first = await Task.WhenAny(uploading, watching, pointing).ConfigureAwait(false);
         await stopping.CancelAsync().ConfigureAwait(false);
         await Task.WhenAll(watching, scanning, pointing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -144,24 +146,15 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
 
     // A silo waits for a running watch without a limit, because a new chain could not watch either.
     private IAsyncEnumerable<WatchBatch> Watch(WatchToken? after, CancellationToken cancellationToken) =>
-        reader.WatchAsync(
-            after, tellsTransactions: true, work.Observer is null || after is null ? work.Source.Timeout * 4 : null, cancellationToken);
+        reader.WatchAsync(after, work.Observer is null || after is null ? work.Source.Timeout * 4 : null, cancellationToken);
 
     private static ChainEndedException Gone() => new("the keyspace was dropped, or has other shards");
 
-    private async Task WatchAsync(ChainLog log, PointFinder finder, CancellationToken cancellationToken)
+    private async Task WatchAsync(ChainLog log, CancellationToken cancellationToken)
     {
         await foreach (var batch in Watch(log.Position, cancellationToken).ConfigureAwait(false))
         {
-            var at = new ShardRevision(batch.Shard.Number, batch.Revision.Value);
-            var seen = batch.Transaction is { } part ? new SeenPart(at, part) : null;
-            if (seen is not null)
-            {
-                finder.Note(seen);
-            }
-
-            lastChanges[at.Shard] = batch.IsProgress && seen is null ? lastChanges[at.Shard] : at.Revision;
-            await log.AddAsync(batch, seen, cancellationToken).ConfigureAwait(false);
+            await log.AddAsync(batch, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -175,6 +168,11 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
                 var output = new ChainScanOutput(work, name, log);
                 await reader.ScanAsync(log.Scan.LastKey, log.Position, output, cancellationToken).ConfigureAwait(false);
                 log.Add(null);
+            }
+            catch (BackupException) when (work.Observer is not null)
+            {
+                work.Instants.Excuse(keyspace);
+                throw;
             }
             finally
             {
@@ -191,23 +189,22 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
 
     private void EndTurn() => _ = Interlocked.Exchange(ref turns, 0) > 0 ? work.Scans.Release() : 0;
 
-    private async Task MakePointsAsync(ChainLog log, PointFinder finder, Task scanning, CancellationToken cancellationToken)
+    private async Task MakePointsAsync(ChainLog log, Task scanning, CancellationToken cancellationToken)
     {
+        while (!scanning.IsCompleted)
+        {
+            await KeepUpAsync(log, scanning, work.PointEvery, cancellationToken).ConfigureAwait(false);
+        }
+
+        await scanning.ConfigureAwait(false);
         while (true)
         {
-            var period = Task.Delay(work.PointEvery, work.Time, cancellationToken);
-            var (isScanned, isLast) = (scanning.IsCompleted, name.Kind != ChainKind.Continuous || finishing.Task.IsCompleted);
-            await (isScanned ? scanning : Task.CompletedTask).ConfigureAwait(false);
+            var isLast = name.Kind != ChainKind.Continuous || finishing.Task.IsCompleted;
+            var instant = keyspace.HasRegisters ? null : await WaitForInstantAsync(log, cancellationToken).ConfigureAwait(false);
             var now = work.FindNow(keyspace) ?? throw Gone();
             ChainPoint? point = null;
-            await work.TryAsync(this, !isScanned ? () => leases.AskAsync(cancellationToken)
-                : async () => point = await FindPointAsync(now, finder, cancellationToken).ConfigureAwait(false))
+            await work.TryAsync(this, async () => point = await MakePointAsync(now, log, instant, cancellationToken).ConfigureAwait(false))
                 .ConfigureAwait(false);
-            if (isAbandoned)
-            {
-                throw new ChainEndedException("it is damaged");
-            }
-
             await AddAsync(log, point, isLast, cancellationToken).ConfigureAwait(false);
             if (isLast && point is not null)
             {
@@ -215,17 +212,59 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
                 return;
             }
 
-            await (await Task.WhenAny(period, !isScanned ? scanning : isLast ? period : finishing.Task).ConfigureAwait(false))
-                .ConfigureAwait(false);
+            if (instant is null)
+            {
+                await Task.Delay(work.PointEvery, work.Time, cancellationToken).ConfigureAwait(false);
+            }
         }
     }
 
-    private async Task<ChainPoint?> FindPointAsync(KeyspaceDescriptor now, PointFinder finder, CancellationToken cancellationToken)
+    // While there is no point, leases are still read before they end, and a successor finds recent changes.
+    private async Task KeepUpAsync(ChainLog log, Task awaited, TimeSpan period, CancellationToken cancellationToken)
     {
-        var found = keyspace.HasRegisters
-            ? new(startedAt, work.Time.GetUtcNow(), new ExactCut(WatchToken.OfAllShards(keyspace.Group, [reader.LastRevision]), []))
-            : await finder.FindAsync(now, cancellationToken).ConfigureAwait(false);
+        await Task.WhenAny(awaited, Task.Delay(period, work.Time, cancellationToken)).ConfigureAwait(false);
+        cancellationToken.ThrowIfCancellationRequested();
+        if (!awaited.IsCompleted)
+        {
+            _ = work.FindNow(keyspace) ?? throw Gone();
+            await work.TryAsync(leases, () => leases.AskAsync(cancellationToken)).ConfigureAwait(false);
+            await AddAsync(log, point: null, isLast: false, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<SystemInstant> WaitForInstantAsync(ChainLog log, CancellationToken cancellationToken)
+    {
+        using var leaving = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        WasAlone = !work.Instants.Awaits(keyspace);
+        var next = work.Instants.NextAsync(keyspace, leaving.Token);
+        try
+        {
+            while (!next.IsCompleted)
+            {
+                await KeepUpAsync(log, next, 2 * work.PointEvery, cancellationToken).ConfigureAwait(false);
+            }
+
+            return await next.ConfigureAwait(false);
+        }
+        finally
+        {
+            await leaving.CancelAsync().ConfigureAwait(false);
+            await ((Task)next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task<ChainPoint> MakePointAsync(
+        KeyspaceDescriptor now, ChainLog log, SystemInstant? instant, CancellationToken cancellationToken)
+    {
+        var revisions = WatchToken.OfAllShards(keyspace.Group, [reader.LastRevision]);
+        if (instant is not null)
+        {
+            revisions = RevisionsAt(instant);
+            await log.ReachAsync(revisions, cancellationToken).ConfigureAwait(false);
+        }
+
         var clocks = await leases.AskAsync(cancellationToken).ConfigureAwait(false);
+        work.Observer?.OnProblem(leases, null);
         if (written is null)
         {
             // Requests go by name. So a new keyspace may have answered, which no watch would tell in time.
@@ -240,17 +279,36 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
             throw Gone();
         }
 
-        return found is not var (from, to, cut, isOneMoment) ? null : new(
-            from, ChainName.RoundUp(to), cut, work.ClusterId, BackupManifest.ToJson(now), clocks,
-            [.. view.Keyspaces.Select(static one => one.Name)], view.Roles, view.Ring.Value)
+        var at = instant?.Moment?.At;
+        return new(
+            at ?? startedAt, ChainName.RoundUp(at ?? work.Time.GetUtcNow()), new(revisions, []), work.ClusterId, BackupManifest.ToJson(now),
+            clocks, [.. view.Keyspaces.Select(static one => one.Name)], view.Roles, view.Ring.Value)
         {
-            IsOneMoment = isOneMoment,
             Identity = view.Identity,
+            IsOneMoment = instant is not null,
+            Contents = instant?.Contents,
         };
+    }
+
+    private WatchToken RevisionsAt(SystemInstant instant)
+    {
+        if (instant.Failures.GetValueOrDefault(keyspace.Name) is { } failure)
+        {
+            throw new BackupException(failure.Error, failure.Message);
+        }
+
+        return instant.Moment?.Revisions.GetValueOrDefault(keyspace.Name) is { } revisions && revisions.Keyspace == keyspace.Group
+            ? revisions
+            : throw Gone();
     }
 
     private async Task AddAsync(ChainLog log, ChainPoint? point, bool isLast, CancellationToken cancellationToken)
     {
+        if (isAbandoned)
+        {
+            throw new ChainEndedException("it is damaged");
+        }
+
         if (point is not null && written is not null && !isLast && point.To - written.To < leases.LimitIdle(IdlePointEvery)
             && point.To >= written.To && written.To.UtcTicks >= Volatile.Read(ref dueAfterTicks) && IsSame(written, point))
         {
@@ -275,7 +333,7 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
     }
 
     private bool IsSame(ChainPoint before, ChainPoint now) =>
-        lastChanges.Index().All(last => last.Item <= before.Cut.Revisions.RevisionOf(last.Index)?.Value)
+        before.Contents?[keyspace.Name] == now.Contents?[keyspace.Name]
         && JsonElement.DeepEquals(before.Settings, now.Settings)
         && (keyspace.Name != work.LeadKeyspace
             || (before.Keyspaces.SequenceEqual(now.Keyspaces) && (before.Roles ?? []).SequenceEqual(now.Roles ?? [])));

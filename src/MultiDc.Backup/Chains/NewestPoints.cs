@@ -127,8 +127,8 @@ internal static class NewestPoints
             ?? throw new BackupDamagedException($"{name} has no restore point");
     }
 
-    // An old point can need a retired key, or be archived. That is an error only if the point is restored.
-    private static async Task<ChainPoint?> TryReadAsync(Bucket bucket, ChosenPoint point, CancellationToken cancellationToken)
+    /// <summary>An old point can need a retired key, or be archived. That is an error only if the point is restored.</summary>
+    public static async Task<ChainPoint?> TryReadAsync(Bucket bucket, ChosenPoint point, CancellationToken cancellationToken)
     {
         try
         {

@@ -12,7 +12,7 @@ namespace MultiDc.Backup.Chains;
 /// <param name="Scan">How far the scan is.</param>
 /// <param name="Leases">What is known about times to live.</param>
 /// <param name="Previous">Null in the first segment.</param>
-/// <param name="Transactions">The parts of transactions among its revisions. Null: the silos did not tell them.</param>
+/// <param name="Transactions">The parts of transactions among its revisions. Only 0.6.0 and earlier write them.</param>
 /// <param name="Point">A state that this segment completes.</param>
 internal sealed record Segment(
     WatchToken From, WatchToken To, IReadOnlyList<ChainPart> Parts, ScanPosition Scan, LeaseNotes Leases, SegmentLink? Previous = null,
@@ -21,7 +21,7 @@ internal sealed record Segment(
     [JsonIgnore]
     public ReadOnlyMemory<byte> Changes { get; init; }
 
-    /// <summary>True if the chain has had a key of a stream so far.</summary>
+    /// <summary>True if the chain has had a key of a stream so far. Only 0.6.0 and earlier write it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasStreams { get; init; }
 
@@ -82,4 +82,10 @@ internal sealed record ChainPoint(
 
     /// <summary>See <see cref="BackupManifest.Identity"/>.</summary>
     public ulong? Identity { get; init; }
+
+    /// <summary>
+    /// Identifies what each keyspace of the backup contained at this instant, or is empty for one that did not answer. Another keyspace's
+    /// point belongs to this instant if it has the same text for itself. Null for registers, and in points of 0.6.0 and earlier.
+    /// </summary>
+    public IReadOnlyDictionary<string, string>? Contents { get; init; }
 }

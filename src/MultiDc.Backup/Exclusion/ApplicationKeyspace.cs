@@ -67,7 +67,7 @@ internal sealed class ApplicationKeyspace(SystemWork work, string keyspace, stri
         // The priority is for the few requests that keep a hold alive.
         var bulk = work.Client.Keyspace(keyspace).WithTimeout(work.Timeout).WithReadLevel(ReadLevel.Linearizable);
         var claims = grains.Tags.Select(tag => $"{application}/owners/{tag}").ToLookup(static key => key.EndsWith('}'));
-        var keys = claims[false].ToAsyncEnumerable().SelectMany(prefix => bulk.ScanAsync(prefix, cancellationToken)).Select(KeyOf)
+        var keys = claims[false].ToAsyncEnumerable().SelectMany(prefix => bulk.ScanPagedAsync(prefix, cancellationToken)).Select(KeyOf)
             .Concat(claims[true].ToAsyncEnumerable());
         ParallelOptions paced = new() { MaxDegreeOfParallelism = ClaimsAtOnce, CancellationToken = cancellationToken };
         return Parallel.ForEachAsync(keys, paced, async (key, stop) =>
@@ -83,5 +83,5 @@ internal sealed class ApplicationKeyspace(SystemWork work, string keyspace, stri
     private static string KeyOf(KeyValueEntry entry) => Encoding.UTF8.GetString(entry.Key.Span);
 
     private ValueTask<List<KeyValueEntry>> ScanAsync(string prefix, CancellationToken cancellationToken) =>
-        live.ScanAsync(prefix, cancellationToken).ToListAsync(cancellationToken);
+        live.ScanPagedAsync(prefix, cancellationToken).ToListAsync(cancellationToken);
 }

@@ -9,7 +9,7 @@ namespace MultiDc.Backup.Scheduling;
 /// <summary><see cref="BackupSettings"/>, after they were checked.</summary>
 internal sealed record BackupPlan(BackupAddress Address, Func<IBackupStore> Open, ObjectCodec Codec)
 {
-    // A point that must pause writes is taken only every five minutes.
+    // After failures, points are tried only every five minutes.
     private static readonly TimeSpan Lateness = TimeSpan.FromMinutes(10);
 
     private const long UsualReadBackRate = 20_000_000;

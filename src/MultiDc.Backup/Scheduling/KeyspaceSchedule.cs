@@ -18,6 +18,12 @@ internal sealed class KeyspaceSchedule(ChainWork work, BackupPlan plan, Keyspace
     private DateTimeOffset dueAt;
     private int failures;
 
+    // Such chains end at their only point, so all keyspaces must begin them together.
+    private bool RunsInRounds => kind == ChainKind.Scheduled && !keyspace.HasRegisters;
+
+    // Other keyspaces neither wait for one that fails again and again, nor are they read again for each attempt.
+    private bool IsFailing => failures > 1;
+
     /// <summary>True if retention must leave the chain alone, because it is being written or checked.</summary>
     public bool Uses(ChainName chain) => chain == restorable || chain == auditor.Chain || running.Any(one => one.Writer.Name == chain);
 
@@ -64,6 +70,18 @@ internal sealed class KeyspaceSchedule(ChainWork work, BackupPlan plan, Keyspace
         if (dueAt > latestDue)
         {
             dueAt = plan.DueAfter(work.Time.GetUtcNow());
+        }
+
+        if (RunsInRounds && running is [] && work.Instants.Awaits(keyspace))
+        {
+            if (IsFailing)
+            {
+                work.Instants.Excuse(keyspace);
+            }
+            else
+            {
+                dueAt = work.Time.GetUtcNow();
+            }
         }
 
         if (running is [] or [{ Writer.StoredUpTo: not null }] && work.Time.GetUtcNow() >= dueAt && work.FindNow(keyspace) is not null)
@@ -125,6 +143,10 @@ internal sealed class KeyspaceSchedule(ChainWork work, BackupPlan plan, Keyspace
     private void Start(ChainWriter writer, string verb, CancellationToken cancellationToken)
     {
         work.Source.Progress.Notice($"{writer.Name} {verb}");
+        if (RunsInRounds && !IsFailing && !work.Instants.Awaits(keyspace))
+        {
+            work.Instants.AwaitAll();
+        }
 
         // In the order of the bucket's list, also if two writers have begun chains with the same time.
         running = [.. running.Append((Writer: writer, Task.Run(() => writer.RunAsync(cancellationToken), CancellationToken.None)))
@@ -140,6 +162,12 @@ internal sealed class KeyspaceSchedule(ChainWork work, BackupPlan plan, Keyspace
             if (writer.IsFinished)
             {
                 NoteSuccess();
+                if (RunsInRounds && writer.WasAlone && writer.Name == last && work.Instants.Keyspaces.Length > 1)
+                {
+                    // Its point fits no point of the other keyspaces.
+                    dueAt = work.Time.GetUtcNow();
+                }
+
                 return;
             }
 

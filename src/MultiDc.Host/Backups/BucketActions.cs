@@ -24,12 +24,12 @@ internal sealed class BucketActions(Surroundings surroundings, Bucket bucket, bo
             new ChainWork(source, bucket, spool, await CreateRun.FindClusterIdAsync(source, assumedClusterId, cancellationToken));
         var chosen = await CreateRun.ChooseAsync(source, options.Keyspaces, cancellationToken);
         await work.BeginAsync(await SystemIdentity.FindReaderAsync(source, cancellationToken), cancellationToken);
-        foreach (var keyspace in chosen)
+        foreach (var writer in await ChainCreation.RunAsync(work, [.. chosen.Select(static one => one.Name)], cancellationToken))
         {
-            var from = await ChainCreation.RunAsync(work, keyspace, cancellationToken);
+            var (keyspace, from) = (writer.Name.Keyspace, writer.StoredUpTo!.Value);
             Write(
-                new { System = work.SystemId, Keyspace = keyspace.Name, From = from },
-                $"{keyspace.Name}: {bucket.Address} has all writes that were acknowledged before {BackupManifest.Precisely(from)}");
+                new { System = work.SystemId, Keyspace = keyspace, From = from },
+                $"{keyspace}: {bucket.Address} has all writes that were acknowledged before {BackupManifest.Precisely(from)}");
         }
     }
 

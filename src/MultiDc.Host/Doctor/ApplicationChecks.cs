@@ -10,7 +10,7 @@ internal static class ApplicationChecks
     private const string Rollout = "docs/develop/global-grains.md#turn-it-on-in-a-running-application";
 
     public static IEnumerable<Finding> Of(SystemFacts facts) => facts.Applications
-        .SelectMany(application => OfMembership(facts, application).Concat(OfStreams(facts, application))
+        .SelectMany(application => OfMembership(facts, application)
             .Concat(OfClasses(application)).Concat(OfClusters(facts, application)))
         .Select(advice => new Finding(facts.AdviceSeverity, Check.Applications, advice.Text, advice.Remedy));
 
@@ -23,18 +23,6 @@ internal static class ApplicationChecks
                 $"Application {application.Name} has state in keyspace {keyspace.Name}, which is declared for membership. A restore would "
                 + "leave that state out",
                 facts.Command($"keyspace alter {keyspace.Name} --purpose application"));
-        }
-    }
-
-    private static IEnumerable<Advice> OfStreams(SystemFacts facts, ApplicationFacts application)
-    {
-        var usesStreams = application.HasStreams || ClassesOf(application).Any(static classes => classes.Streams is not null);
-        if (usesStreams && application.Keyspace is { HasTransactions: false, ShardCount: > 1 } keyspace)
-        {
-            yield return new(
-                $"Application {application.Name} has streams in keyspace {keyspace.Name}, which has no transactions. Backups capture its "
-                + "shards at different moments, so consumers can skip events after a restore",
-                facts.Command($"keyspace alter {keyspace.Name} --transactions on") + "    # cannot be turned off again");
         }
     }
 

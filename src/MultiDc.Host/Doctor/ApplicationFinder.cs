@@ -73,13 +73,11 @@ internal sealed class ApplicationFinder(IMultiDcClient client, ReadableKeys read
             var keys = new ApplicationKeys(name);
             var records = new ApplicationRecords(client.Keyspace(keyspace.Name).WithReadLevel(ReadLevel.Linearizable), keys);
             var hasData = readable.HasDataAsync(keyspace.Name, name, cancellationToken);
-            var hasStreams = readable.HasKeysAsync(keyspace.Name, keys.AllStreams, cancellationToken).AsTask();
             var view = records.ReadAsync(cancellationToken);
-            await Task.WhenAll(hasData, hasStreams, view).ConfigureAwait(false);
+            await Task.WhenAll(hasData, view).ConfigureAwait(false);
             found.Add(new(name, keyspace)
             {
                 HasData = await hasData.ConfigureAwait(false),
-                HasStreams = await hasStreams.ConfigureAwait(false),
                 View = await view.ConfigureAwait(false),
             });
         }

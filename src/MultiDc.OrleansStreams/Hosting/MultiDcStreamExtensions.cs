@@ -74,7 +74,6 @@ public static class MultiDcStreamExtensions
             .PostConfigure<IServiceProvider>((place, provider) => OptionRules.ChoosePlace(place, provider, services, name));
         services.AddTransient<IConfigurationValidator>(provider => new OptionRules.Validator(provider, name));
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => new Lifecycle(provider, name));
-        services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, RestoreWarning>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, OutboxFilter>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, ConsumerRecorder>());
         services.TryAddSingleton<ConsumerDirectory>();

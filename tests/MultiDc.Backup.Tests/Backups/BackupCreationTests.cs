@@ -29,13 +29,13 @@ public sealed class BackupCreationTests : IDisposable
         await CreateAsync("shop", seed % 2 == 0 ? 5 : 1);
         await CreateAsync("orders", 3);
         system.BeforeKey = _ => WriteSome(random, 5);
-        system.BeforeRevision = () => system.Put("shop", KeyOf(random.Next(300)), "late");
+        system.BeforeCut = () => system.Put("shop", KeyOf(random.Next(300)), "late");
 
         await backups.CreateAsync();
 
         AssertIsAtItsRevisions(backups.Newest);
         Assert.Equal(["orders", "shop"], backups.Newest.Keyspaces.Select(static keyspace => keyspace.Settings.Name).Order());
-        Assert.False(backups.Newest.IsExact);
+        Assert.True(backups.Newest.IsExact);
         Assert.False(Directory.Exists(backups.Folder.Unfinished));
     }
 
@@ -196,7 +196,7 @@ public sealed class BackupCreationTests : IDisposable
         await CreateAsync("shop", 1);
         await CreateAsync("orders", 1);
         var isDropped = false;
-        system.BeforeRevision = () =>
+        system.BeforeCut = () =>
         {
             if (!isDropped)
             {
@@ -313,7 +313,7 @@ public sealed class BackupCreationTests : IDisposable
         using var patient = new TestBackups(system, time);
         await CreateAsync("shop", 1);
         system.IsSilent = true;
-        system.BeforeRevision = () => system.Put("shop", "late", "1");
+        system.BeforeCut = () => system.Put("shop", "late", "1");
         var creating = patient.CreateAsync();
         for (var i = 0; i < 60_000 && !creating.IsCompleted; i++)
         {
@@ -355,9 +355,9 @@ public sealed class BackupCreationTests : IDisposable
     /// <summary>Leaves an unfinished backup that has read all keys.</summary>
     private async Task InterruptAsync()
     {
-        system.BeforeRevision = () => system.Failures.Enqueue(RejectionReason.Unavailable);
+        system.BeforeCut = () => system.Failures.Enqueue(RejectionReason.Unavailable);
         await FailsAsync(BackupError.Unavailable, backups.CreateAsync());
-        system.BeforeRevision = static () => { };
+        system.BeforeCut = static () => { };
         system.Failures.Clear();
     }
 

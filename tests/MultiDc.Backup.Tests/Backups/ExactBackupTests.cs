@@ -14,18 +14,14 @@ public sealed class ExactBackupTests : IDisposable
 
     public void Dispose() => backups.Dispose();
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Keyspaces_with_transactions_share_one_cut_and_others_are_left_alone(bool isBusy)
+    [Fact]
+    public async Task All_keyspaces_share_one_cut()
     {
         await CreateAsync(Bank, Bank with { Name = "fund" }, new("shop", 2, default));
-        system.BeforeRevision = isBusy ? () => system.Put("shop", "key", "late") : static () => { };
         await backups.CreateAsync();
 
-        Assert.Equal(["bank fund"], system.Cuts);
-        Assert.Equal(!isBusy, backups.Newest.IsExact);
-        Assert.Equal(isBusy, backups.Notices.Contains("bank, fund: all shards are as they were at ", StringComparison.Ordinal));
+        Assert.Equal(["bank fund shop"], system.Cuts);
+        Assert.True(backups.Newest.IsExact);
         Assert.Equal([1, 1, 1], backups.Newest.Keyspaces.Select(static one => one.Keys));
     }
 
@@ -33,9 +29,6 @@ public sealed class ExactBackupTests : IDisposable
     public async Task Transactions_that_are_turned_on_meanwhile_count()
     {
         await CreateAsync(Bank with { HasTransactions = false });
-        await backups.CreateAsync();
-        Assert.Empty(system.Cuts);
-
         var read = 0;
         system.BeforeKey = _ =>
         {
@@ -44,7 +37,6 @@ public sealed class ExactBackupTests : IDisposable
         };
         await backups.CreateAsync();
 
-        Assert.Equal(["bank"], system.Cuts);
         Assert.Equal((1, true), (read, backups.Newest.Keyspaces.Single().Settings.HasTransactions));
     }
 

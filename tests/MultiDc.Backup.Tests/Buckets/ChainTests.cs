@@ -203,7 +203,6 @@ public sealed class ChainTests : IAsyncLifetime
     [Fact]
     public async Task A_cut_that_has_failed_stays_a_problem_while_the_writer_waits()
     {
-        await system.AlterKeyspaceAsync("shop", new() { TurnsTransactionsOn = true });
         system.BeforeCut = () => system.Failures.Enqueue(RejectionReason.Unavailable);
         await using var writer = Bench.Start(system);
         await UntilAsync("the problem", () => writer.Status.Problem is not null);
@@ -215,26 +214,6 @@ public sealed class ChainTests : IAsyncLifetime
         });
         system.BeforeCut = static () => { };
         await UntilAsync("a point", () => writer.Status is { Keyspaces: [{ HasPoint: true }], Problem: null });
-    }
-
-    [Fact]
-    public async Task A_point_does_not_wait_for_a_decision_that_is_in_an_earlier_cut()
-    {
-        await system.AlterKeyspaceAsync("shop", new() { TurnsTransactionsOn = true });
-        await using var writer = Bench.Start(system);
-
-        // This system's watches do not report transactions, so the second point comes only after five minutes.
-        await UntilAsync("a point", () => writer.Status.Keyspaces is [{ HasPoint: true }]);
-        var (work, keyspace) = (writer.Work, writer.Work.View.Keyspaces.Single());
-        var now = await CommonMoment.ReadRevisionsAsync(system, keyspace, work.Source.Timeout, default);
-        using var log = new ChainLog(work, (await Bench.ListAsync())[0].Name, null, now, new(work.Source, keyspace, null));
-        var orphan = new SeenPart(new(1, now.RevisionOf(1)!.Value.Value), new(Decider: 0, 1, 1, 0, PreparedAt: 1));
-        Assert.Equal(now, (await new PointFinder(work, log, [orphan]).FindAsync(keyspace, default))!.Cut.Revisions);
-
-        // The decision of a part that came later may still be on its way.
-        SeenPart[] others =
-            [new(new(1, 90), new(0, 1, 2, 0, 80)), new(new(0, 90), new(0, 1, 2, 1, 90)), new(new(1, 91), new(0, 1, 3, 0, 81))];
-        Assert.Equal(others, ExactCut.WithoutOrphans([orphan, .. others], [orphan, others[0]]));
     }
 
     [Fact]

@@ -27,7 +27,6 @@ public sealed class ApplicationTests
     {
         ["A restore would leave that state out"] =
             (With(Shop with { Keyspace = Orders with { Purpose = KeyspacePurpose.Membership } }), true),
-        ["which has no transactions"] = (With(Shop with { Keyspace = Orders with { HasTransactions = false } }), true),
         ["No grain class of application shop is global"] =
             (With(Shop with { View = ViewOf(Global with { Global = [], Cluster = ["cart"] }, GlobalSettings.Default) }), true),
         ["are off"] = (With(Shop with { View = ViewOf(Global, GlobalSettings.Default with { Off = ["*"] }) }), true),

@@ -124,14 +124,14 @@ public sealed class ApplicationSetupTests(SetupCluster system) : IClassFixture<S
     [Fact]
     public async Task Doctor_finds_an_application_behind_many_other_keys()
     {
-        await RunAsync(0, "keyspace", "create", "mixed", "--shards", "2");
+        await RunAsync(0, "keyspace", "create", "mixed", "--shards", "2", "--purpose", "membership");
         await Task.WhenAll(Enumerable.Range(0, 250).Select(number => PutAsync("mixed", $"a/{number}")));
         await PutAsync("mixed", "post/clusters/{post-eu}/table");
-        await PutAsync("mixed", "post/streams/heads/{s/1}/");
+        await PutAsync("mixed", "post/state/{order/1}/state");
 
         var output = await RunAsync(8, "doctor", "--production");
 
-        Assert.Contains("warning: Application post has streams in keyspace mixed", output);
+        Assert.Contains("warning: Application post has state in keyspace mixed", output);
         Assert.Contains("warning: No silo writes backups", output);
     }
 

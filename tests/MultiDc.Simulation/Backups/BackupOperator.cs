@@ -25,6 +25,7 @@ internal sealed class BackupOperator(BackupWorld world, RunRandom random)
             1 => RestoreAtAsync(identity.System, keyspace),
             _ => RestoreIntoAsync(system, identity, keyspace),
         });
+        await RestoreAllAsync(identity.System);
         if (world.Plan.Faults.Contains(BackupFault.Forget) && random.OneIn(2))
         {
             await ForgetAsync(system, identity.System, keyspace);
@@ -97,7 +98,7 @@ internal sealed class BackupOperator(BackupWorld world, RunRandom random)
             var restored = choice.Points.Select(static one => one.Chain.Name.Keyspace).ToHashSet();
             return restored.SetEquals(system.Live.Select(static one => one.Descriptor.Name)) ? null : string.Join(", ", restored);
         }
-        catch (BackupDamagedException exception)
+        catch (Exception exception) when (exception is BackupDamagedException or BackupException { Error: BackupError.InvalidArgument })
         {
             return exception.Message;
         }
@@ -138,6 +139,35 @@ internal sealed class BackupOperator(BackupWorld world, RunRandom random)
         if (later is not null)
         {
             world.Report("NewestIsNewest", $"a restore takes {chosen.Name}, although {later.Name} has writes from after it was stored");
+        }
+    }
+
+    private async Task RestoreAllAsync(string system)
+    {
+        PointChoice choice;
+        try
+        {
+            choice = await ChainCatalog.ChooseAsync(world.Reader, new(System: system), silent, default);
+        }
+        catch (Exception exception) when (exception is BackupDamagedException or BackupException { Error: BackupError.InvalidArgument })
+        {
+            world.Counts.Hit("RestoreOfAllRefused");
+            return;
+        }
+
+        // A restore fails at a damaged point.
+        var points = choice.Points.Select(one => world.Ledger.Find(one.Chain.Name.Log + one.Segment)!).ToList();
+        if (points.Exists(one => one.Revisions is null || world.Ledger.Damaged.Contains(one.Chain)))
+        {
+            return;
+        }
+
+        world.Counts.Hit(points.Count > 1 ? "SeveralKeyspacesChosen" : "OneKeyspaceChosen");
+        var firstMissing = points.Min(static one => one.Writer.FindGroup(one.Revisions!.Keyspace)!.FirstWriteAfter(one.Revisions));
+        if (points.Find(one => one.LastWrite > firstMissing && one.LastWrite > one.Writer.FindGroup(one.Revisions!.Keyspace)!.BegunAt)
+            is { } later)
+        {
+            world.Report("OneInstant", $"a restore takes {later.Name}, but lacks the earlier write of {firstMissing}");
         }
     }
 

@@ -36,6 +36,23 @@ internal sealed class ModelClient(ModelSystem system, ProcessClock clock, RunRan
         return new ReadServed(null, found.Position.RevisionOf(found.Descriptor.ShardOf(key.Span).Number)!.Value);
     }
 
+    public async Task<KeyspaceCut> FindCutAsync(IEnumerable<string> keyspaces, TimeSpan? timeout, CancellationToken cancellationToken)
+    {
+        await TravelAsync(cancellationToken);
+        var found = keyspaces.Select(system.Find).ToList();
+        if (!system.IsAvailable || found.Contains(null))
+        {
+            return KeyspaceCut.Refused(system.IsAvailable ? RejectionReason.UnknownKeyspace : RejectionReason.Unavailable, NoLeader);
+        }
+
+        var cut = new KeyspaceCut(found.ConvertAll(static one => one!.Position), clock.GetUtcNow())
+        {
+            LastChanges = found.ConvertAll(static one => one!.LastChanges),
+        };
+        await TravelAsync(cancellationToken);
+        return cut;
+    }
+
     public async IAsyncEnumerable<KeyValueEntry> ScanAtLeastAsync(
         string keyspace, KeyInterval keys, WatchToken atLeast, TimeSpan? timeout,
         [EnumeratorCancellation] CancellationToken cancellationToken)

@@ -31,6 +31,9 @@ internal sealed class ModelKeyspace
 
     public WatchToken Position => WatchToken.OfAllShards(Descriptor.Group, shards.Select(static log => new Revision(log[^1].Number)));
 
+    public WatchToken LastChanges => WatchToken.OfAllShards(
+        Descriptor.Group, shards.Select(log => new Revision(log.FindLast(static one => one.Changes.Count > 0)?.Number ?? First)));
+
     private ulong First => Descriptor.FirstIndex + 1;
 
     public static string TextOf(ReadOnlyMemory<byte> key) => Encoding.ASCII.GetString(key.Span);

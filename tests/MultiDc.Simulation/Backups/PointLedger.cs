@@ -22,6 +22,9 @@ internal sealed class StoredSegment(ChainName chain, SegmentName segment, ModelS
     /// <summary>When the last write in its point was committed. Null until the point has been restored.</summary>
     public TimeSpan? LastWrite { get; set; }
 
+    /// <summary>The revisions of its point. Null until the point has been restored.</summary>
+    public WatchToken? Revisions { get; set; }
+
     /// <summary>When its point was found to be unreadable, after damage to its chain.</summary>
     public TimeSpan? UnreadableSince { get; set; }
 }
@@ -146,6 +149,7 @@ internal sealed class PointLedger(BackupWorld world)
             world.Report(Check, $"{stored.Name} is not the state of {stored.Writer} at {revisions}: {difference}");
         }
 
+        stored.Revisions = revisions;
         stored.LastWrite = keyspace.LastWriteIn(revisions);
         var lacksEarlierWrite = keyspace.FirstWriteAfter(revisions) is { } lacking && world.TimeOf(lacking) < point.From;
         if (!world.Faults.HasSteppedClock && (lacksEarlierWrite || world.TimeOf(stored.LastWrite.Value) > point.To))
