@@ -60,8 +60,9 @@ public sealed class ConsoleTests(SharedPlayground shared, ITestOutputHelper outp
         const string Lease = "multidc.lock/post/global/{post}/silos/7";
         await playground.UntilAsync("the silo is written", async () => await client.PutAsync("default", Lease, silo) is Applied);
 
-        // More than a page of stored grains, and two indexes of which one has a silo.
+        // A cause for a warning, more than a page of stored grains, and two indexes of which one has a silo.
         var keyspace = client.Keyspace("default");
+        await keyspace.PutAsync("post/global/{post}/settings", """1:{"off":["cart"],"next":null,"drained":[],"objection":null}""");
         var state = $$"""1: {"text":"{{Markup.Replace("\"", "\\\"", StringComparison.Ordinal)}}member"}""";
         var states = Enumerable.Range(10, 25).Select(static i => $"post/state/{{letter/{i}}}/text");
         foreach (var key in states.Append($"post/state/{{parcel/{Markup}grain}}/{Markup}state").Append("post/index/old.1/m/{letter/10}"))

@@ -34,7 +34,7 @@ await withPage('screens', '#/', async page => {
   await open('Applications');
   await page.getByRole('combobox', { name: 'Application' }).selectOption('post');
   await shows(page.locator('[data-place=""]'), markup('cluster'));
-  await shows(page.locator('#warnings'), 'which has no transactions');
+  await shows(page.locator('#warnings'), 'can have an activation in each cluster');
   await shows(table('Streams'), 'events:orders:b');
   await shows(table('Indexes'), markup('silo'));
   await shows(table('Indexes'), markup('problem'));
