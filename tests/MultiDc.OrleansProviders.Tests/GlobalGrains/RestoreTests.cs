@@ -56,7 +56,7 @@ public sealed class RestoreTests(World world) : IClassFixture<World>, IDisposabl
     public async Task Calls_wait_for_a_restore_that_waits_for_a_frozen_silo(Kind kind)
     {
         await BackUpAndDamageAsync(kind);
-        var frozen = await StartSilentSiloAsync(keyspaces: []);
+        await using var frozen = await StartSilentSiloAsync(keyspaces: []);
         var claim = Keys.Owner(Tally("us", "frozen").GetGrainId());
         await world.Keyspace.PutAsync(claim, StoredValue.OfJson(new Claim("frozen", Guid.NewGuid())));
 
