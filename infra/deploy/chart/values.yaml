@@ -23,6 +23,7 @@ clusterId: ""
 #   tlsSecret    A secret with the keys tls.crt, tls.key and ca.crt, to use instead of the certificates in existingSecret.
 #   witness      True if the datacenter votes but holds no data.
 #   settingsSecret  Like the value settingsSecret below, for this datacenter only. Its keys take precedence.
+#   serviceAccountName  The account of this datacenter's silos. Default: the value serviceAccountName below.
 datacenters: []
 
 # The one datacenter to install in this Kubernetes cluster. Default: all of them, each in its zone.

@@ -83,6 +83,30 @@ public sealed partial class ChartTests
     }
 
     [Fact]
+    public async Task A_silo_that_fails_during_the_run_keeps_its_values_while_an_updated_one_is_not_ready()
+    {
+        const string Space = "never-joins";
+        await plane.CreateNamespaceAsync(Space);
+        (await ApplyAsync(Space, "image.tag=old")).EnsureSuccess();
+        await ScheduledAsync(Space, 3);
+        var runner = await StartJobAsync(Space, "image.tag=new", null);
+        await plane.RunAsync("kubectl", "wait", "sts", "--all", "--for", "jsonpath={.status.observedGeneration}=2", "--namespace", Space);
+        await plane.Api.CoreV1.DeleteNamespacedPodAsync("multidc-east-0", Space, gracePeriodSeconds: 0);
+        var silos = await ScheduledAsync(Space, 3);
+        await Task.WhenAll(silos.Select(pod => plane.ReportAsync(pod, "Running", isReady: false)));
+
+        await using var job = (await ScriptOfAsync(runner)).Start();
+        await job.WaitForLineAsync("not all of the 3 silos are ready");
+        await ReportWaitingAsync(silos.Single(static pod => pod.Name() == "multidc-west-0"), "CrashLoopBackOff");
+        await Until.SeenAsync(() => Task.FromResult(job.All), static log => log.Contains("left alone") || log.Contains("deleted"));
+        Assert.Contains("multidc-west-0 has stopped, but is left alone until multidc-east-0", job.All);
+        Assert.All(await plane.SilosAsync(Space), static silo => Assert.Null(silo.DeletionTimestamp()));
+
+        await plane.ReportAsync(silos.Single(static pod => pod.Name() == "multidc-east-0"), "Running", isReady: true);
+        await job.WaitForLineAsync("deleted multidc-west-0");
+    }
+
+    [Fact]
     public async Task Rendered_manifests_get_a_rolling_upgrade()
     {
         const string Space = "rolling";
@@ -172,6 +196,28 @@ public sealed partial class ChartTests
         await using var job = (await ScriptOfAsync(await StartJobAsync(Space, "image.tag=new", null))).Start();
         await job.WaitForLineAsync("evicted multidc-east-0");
         Assert.Contains("the API server cannot reach multidc-east-0", job.All);
+    }
+
+    [Fact]
+    public async Task A_broken_connection_is_not_taken_for_a_firewall()
+    {
+        const string Space = "broken";
+        await plane.CreateNamespaceAsync(Space);
+        (await ApplyAsync(Space, "image.tag=old")).EnsureSuccess();
+        await using var pods = new SimulatedPods(plane, Space);
+        await pods.UntilImagesAsync("old", "old", "old");
+        cluster.Answer = null;
+        await using var job = (await ScriptOfAsync(await StartJobAsync(Space, "image.tag=new,rollout.pauseSeconds=6", null))).Start();
+        await job.WaitForLineAsync("the API server cannot reach multidc-east-0");
+        cluster.Answer = (HttpStatusCode.ServiceUnavailable, "not safe\n");
+        await UntilLoggedAsync("a link is at risk");
+
+        // A silo has answered, so there is no firewall.
+        cluster.Answer = null;
+        await UntilLoggedAsync("the links of multidc-east-0 cannot be checked");
+
+        async Task UntilLoggedAsync(string text) => Assert.DoesNotContain(
+            "evicted", await Until.SeenAsync(() => Task.FromResult(job.All), log => log.Contains(text) || log.Contains("evicted")));
     }
 
     [GeneratedRegex(@"rollout\.ignoreLinks=change-\w+")]

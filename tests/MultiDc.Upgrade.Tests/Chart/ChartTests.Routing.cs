@@ -59,6 +59,87 @@ public sealed partial class ChartTests
     }
 
     [Fact]
+    public async Task A_silo_without_Redis_stays_in_its_Services_when_silos_are_added_too_early()
+    {
+        const string Space = "too-early";
+        await plane.CreateNamespaceAsync(Space);
+        (await ApplyAsync(Space, "")).EnsureSuccess();
+        await ScheduledAsync(Space, 3);
+        await Until.SeenAsync(
+            () => ApplyAsync(Space, SixSilos, "--dry-run=server"), static result => result.Error.Contains("several silos need Redis"));
+
+        // kubectl applies the Services although the StatefulSets are refused.
+        AssertRefused("several silos need Redis", await ApplyAsync(Space, SixSilos));
+        Assert.Equal("multidc-east-0", await SelectedAsync(Space, "multidc-east"));
+
+        // The policy cannot see that the pod has not been replaced. The new silo must not take it out.
+        (await ApplyAsync(Space, Redis)).EnsureSuccess();
+        (await ApplyAsync(Space, SixSilos)).EnsureSuccess();
+        var added = (await ScheduledAsync(Space, 6)).Single(static pod => pod.Name() == "multidc-east-1");
+        Assert.Equal("multidc-east-0 multidc-east-1", await SelectedAsync(Space, "multidc-east"));
+        var selector = added.Spec.Containers[0].Env.Single(static variable => variable.Name == "MULTIDC_POD_SELECTOR").Value;
+        var managed = await plane.Api.CoreV1.ListNamespacedPodAsync(Space, labelSelector: selector);
+        Assert.Equal("multidc-east-1", Assert.Single(managed.Items).Name());
+    }
+
+    [Fact]
+    public async Task The_account_of_a_silo_may_change_only_the_routing_label_of_its_own_datacenter()
+    {
+        const string Space = "reach";
+        const string Label = """{ "metadata": { "labels": { "multidc/clustering": "absent" } } }""";
+        await plane.CreateNamespaceAsync(Space);
+        await plane.RunAsync("kubectl", "create", "serviceaccount", "own", "--namespace", Space);
+        (await ApplyAsync(Space, $"{SixSilos},datacenters[0].serviceAccountName=own")).EnsureSuccess();
+        var pods = await ScheduledAsync(Space, 6);
+        Assert.Equal(["multidc-north", "multidc-west", "own"], pods.Select(static pod => pod.Spec.ServiceAccountName).Distinct().Order());
+        string[] forbidden =
+        [
+            """{ "spec": { "containers": [{ "name": "silo", "image": "other" }] } }""",
+            """{ "metadata": { "annotations": { "multidc/settings": "{}" } } }""",
+            """{ "metadata": { "labels": { "multidc/datacenter": "west" } } }""",
+            """{ "metadata": { "labels": { "app.kubernetes.io/component": null } } }""",
+            """{ "metadata": { "labels": { "more": "yes" } } }""",
+            """{ "metadata": { "finalizers": ["example.com/keep"] } }""",
+        ];
+        await Until.SeenAsync(() => PatchAsync("multidc-east-0", forbidden[0]), static refusal => refusal is not null);
+        foreach (var patch in forbidden)
+        {
+            Assert.Contains("may change only the label", await PatchAsync("multidc-east-0", patch));
+        }
+
+        Assert.Null(await PatchAsync("multidc-east-0", Label));
+        Assert.Contains("cannot patch", await PatchAsync("multidc-west-0", Label));
+
+        // Returns the refusal. "kubectl patch" would first read the pod, which the account may not do.
+        async Task<string?> PatchAsync(string name, string patch)
+        {
+            var headers = new Dictionary<string, IReadOnlyList<string>> { ["Impersonate-User"] = [$"system:serviceaccount:{Space}:own"] };
+            try
+            {
+                using var response = await plane.Api.CoreV1.PatchNamespacedPodWithHttpMessagesAsync(
+                    new(patch, V1Patch.PatchType.StrategicMergePatch), name, Space, dryRun: "All", customHeaders: headers);
+                return null;
+            }
+            catch (k8s.Autorest.HttpOperationException refusal)
+            {
+                return refusal.Response.Content;
+            }
+        }
+    }
+
+    [Fact]
+    public async Task Pods_keep_their_account_and_can_leave_the_Services_after_a_change_of_values()
+    {
+        const string Space = "shrinking";
+        await plane.InstallAsync(Space, plane.ZoneValues, "--set", $"{Redis},datacenters[0].silos=3");
+        await HelmAsync(Space, "upgrade", $"{Redis},datacenters[0].silos=2,allowScaleDown=east:2,serviceAccountName=other");
+        await plane.RunAsync(
+            "kubectl", "auth", "can-i", "patch", "pod/multidc-east-2", "-n", Space, $"--as=system:serviceaccount:{Space}:multidc-east");
+        await HelmAsync(Space, "upgrade", "allowScaleDown=east:1");
+        Assert.Contains("multidc-east", await plane.RunAsync("kubectl", "get", "serviceaccounts", "--namespace", Space));
+    }
+
+    [Fact]
     public async Task Prometheus_finds_each_datacenter_through_one_Service_that_lists_all_its_silos()
     {
         const string Values = $"{FiveSilos},monitoring.tlsSecret=p,loadBalancer.enabled=true";

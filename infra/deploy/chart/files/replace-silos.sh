@@ -84,24 +84,33 @@ delete_stuck() {
 
 # check_links CLUSTER NAMESPACE POD UID: readiness leaves out links that work only until a restart. Every unknown answer means "wait".
 check_links() {
-    local answer
-    if $ignores_links || [ "$unreachable" = "$4" ]; then
+    local answer was_unreachable=$unreachable
+    if $ignores_links; then
         return 0
     fi
+    unreachable=''
     use_cluster "$1"
     # With --request-timeout, kubectl would ignore the pod's service account.
     if answer=$(timeout $link_seconds "${kubectl[@]}" get --raw "/api/v1/namespaces/$2/pods/https:$3:8090/proxy/health/safe?links" 2>&1) &&
         [ "${answer##*$'\n'}" = safe ]; then
+        has_answered[$1]=true
         return 0
     fi
-    case $answer in
-        *"(ServiceUnavailable): error trying to reach service"*)
-            # The cause is a firewall only if the silo stays ready for another pause.
-            echo "warning: the API server cannot reach $3, so its links are not checked: $answer"
-            unreachable=$4 steady_since=$SECONDS
+    # A broken connection gives the same error as a firewall. But a firewall stops every attempt, to every silo of its cluster.
+    if [[ $answer == *"(ServiceUnavailable): error trying to reach service"* ]] && [ -z "${has_answered[$1]:-}" ]; then
+        unreachable=$4
+        if [ "$was_unreachable" != "$4" ]; then
+            echo "warning: the API server cannot reach $3. If this lasts for $pause s, its links are not checked: $answer"
+            unreachable_since=$SECONDS
             return 1
-            ;;
+        fi
+        # The attempt may have taken half a minute, so look at the pods again.
+        [ $((SECONDS - unreachable_since)) -ge "$pause" ] && read_pods && [ "$ready" = "$steady" ]
+        return
+    fi
+    case $answer in
         *"(ServiceUnavailable): the server is currently unable to handle the request"*)
+            has_answered[$1]=true
             state='a link is at risk, which "multidc status" explains. If the new values fix it'
             ;;
         *) state="the links of $3 cannot be checked: ${answer:-no answer in $link_seconds s}. To continue without this check" ;;
@@ -150,15 +159,17 @@ find_failure() {
 #   ready, unready  the UIDs of the ready pods, and the names of the others
 #   present         the number of pods that are not being deleted
 #   unproven        the pods that are being deleted, or have the current revision and have not started
+#   unready_updated the pods that have the current revision and are not ready
+#   unstarted       the UIDs of the outdated pods that have not started
 #   next            an outdated pod, as arguments for evict
-#   stuck           the youngest outdated pod that has not started, as arguments for delete_stuck. An earlier rollout has stopped there
+#   stuck           the youngest outdated pod that has not started, as arguments for delete_stuck, and its UID. A rollout has stopped there
 read_pods() {
     local pods cluster space pod uid version created revision deleted phase is_ready unscheduled started waiting youngest=''
     local silo='.status.containerStatuses[?(@.name=="silo")]'
     pods=$(list pods .metadata.{namespace,name,uid,resourceVersion,creationTimestamp,labels.controller-revision-hash,deletionTimestamp} \
         .status.phase '.status.conditions[?(@.type=="Ready")].status' '.status.conditions[?(@.type=="PodScheduled")].reason' \
         "$silo.started" "$silo.state.waiting.reason")
-    ready='' unready='' present=0 unproven='' next=() stuck=()
+    ready='' unready='' present=0 unproven='' unready_updated='' unstarted='' next=() stuck=()
     while IFS=, read -r cluster space pod uid version created revision deleted phase is_ready unscheduled started waiting; do
         [ -n "$pod" ] || continue
         if [ -n "$deleted" ]; then
@@ -169,20 +180,27 @@ read_pods() {
         if [ "$is_ready" = True ]; then ready+=" $uid"; else unready+=" $pod"; fi
         if [[ $revisions == *" $revision "* ]]; then
             [ "$started" = true ] || unproven+=" $pod"
+            [ "$is_ready" = True ] || unready_updated+=" $pod"
             continue
         fi
         [ ${#next[@]} -gt 0 ] || next=("$cluster" "$space" "$pod" "$uid")
+        [ "$started" = true ] || unstarted+=" $uid"
         if [ "$started" != true ] && [[ $created > $youngest ]]; then
             youngest=$created
-            stuck=("$cluster" "$space" "$pod" "$version" "$(find_failure "$waiting" "$unscheduled" "$phase" "$created")")
+            stuck=("$cluster" "$space" "$pod" "$version" "$(find_failure "$waiting" "$unscheduled" "$phase" "$created")" "$uid")
         fi
     done <<<"$pods"
+    unstarted_at_first=${unstarted_at_first-$unstarted}
 }
 
 # A silo that cannot start would block the change that fixes it. But that change may be bad too, so only one silo at a time gets it.
 replace_stuck() {
     if [ -n "$unproven" ] || [ $present -ne $wanted ]; then
         state="${stuck[2]} has not started, but is left alone until${unproven:- the missing pods} can start with the new values"
+    elif [ -n "$unready_updated" ] && [[ $unstarted_at_first != *" ${stuck[5]}"* ]]; then
+        # A silo can start and still never join. This one failed during the run, so the new values were not meant to fix it.
+        state="${stuck[2]} has stopped, but is left alone until$unready_updated can become ready with the new values"
+        state+=". If they are right, run this again"
     elif [ -z "${stuck[4]}" ]; then
         state="waiting for ${stuck[2]} to start"
     else
@@ -243,7 +261,8 @@ hash kubectl || fail $missing "kubectl must be on the PATH"
 $ignores_links || $only_stuck || hash timeout || fail $missing "timeout, from coreutils or BusyBox, must be on the PATH"
 [ ${#contexts[@]} -gt 0 ] || contexts=('')
 selector=app.kubernetes.io/name=multidc,app.kubernetes.io/instance=$release,app.kubernetes.io/component=silo
-state='' told='' steady='' steady_since=0 unreachable=''
+state='' told='' steady='' steady_since=0 unreachable='' unreachable_since=0 has_answered=()
+unset unstarted_at_first
 while [ $SECONDS -lt "$timeout" ]; do
     read_sets
     # Until Kubernetes has seen a change, it names the revision before.

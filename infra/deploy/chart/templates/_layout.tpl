@@ -74,3 +74,13 @@ or give its silos settings that do not fit their volumes.
 {{- define "multidc.routes" -}}
 {{- if and (gt (int .dc.silos) 1) (ne (toString .root.Values.routeToRunningSilos) "false") }}true{{ end -}}
 {{- end -}}
+
+{{/* The service account of a datacenter's silos. Empty for the namespace's default account. Takes "root" and "dc". */}}
+{{- define "multidc.siloAccount" -}}
+{{- or .dc.serviceAccountName .root.Values.serviceAccountName (ternary "" .dc.fullName (empty (include "multidc.routes" .))) -}}
+{{- end -}}
+
+{{/* The accounts that may label a datacenter's pods. Running pods keep the chart's account after another is named. Takes the same. */}}
+{{- define "multidc.routingAccounts" -}}
+{{- list .dc.fullName (include "multidc.siloAccount" .) | uniq | toJson -}}
+{{- end -}}

@@ -42,6 +42,7 @@ spec:
     - { name: before, expression: "oldObject.metadata.?annotations.orValue({})" }
     - { name: after, expression: "object.metadata.?annotations.orValue({})" }
     - { name: datacenter, expression: "oldObject.metadata.labels['multidc/datacenter']" }
+    - { name: podLabels, expression: oldObject.spec.template.metadata.labels }
     - { name: generation, expression: "string(oldObject.metadata.generation)" }
   # A forced apply answers the default reason, Invalid, by deleting the StatefulSet.
   validations:
@@ -53,7 +54,9 @@ spec:
       messageExpression: >-
         'this change removes silos of ' + variables.datacenter + '. If they are drained, set allowScaleDown='
         + variables.datacenter + ':' + string(object.spec.replicas)
-    - expression: object.spec.replicas <= 1 || oldObject.spec.template.metadata.labels[?'multidc/clustering'].orValue('') != 'single'
+    - expression: >-
+        object.spec.replicas <= 1
+        || !('multidc/standalone' in variables.podLabels || variables.podLabels[?'multidc/clustering'].orValue('') == 'single')
       reason: Forbidden
       message: several silos need Redis. First set redisSecret and replace the silo, then add silos
     {{- range $key, $path := dict "clusterId" "clusterId" "zone" "zone" "witness" "witness" "store" "settings.Silo.Store" }}
@@ -64,6 +67,36 @@ spec:
       message: >-
         {{ $path }} cannot change, because the volumes depend on it. See "Values that cannot change" in docs/operate/kubernetes.md
     {{- end }}
+
+{{- /* A Role cannot limit a patch to one label. Without this policy, a silo could change the image of a pod. */}}
+{{- $users := list }}
+{{- range $dc := include "multidc.local" . | fromJsonArray }}
+{{- if include "multidc.routes" (dict "root" $ "dc" $dc) }}
+{{- range include "multidc.routingAccounts" (dict "root" $ "dc" $dc) | fromJsonArray }}
+{{- $users = append $users (printf "system:serviceaccount:%s:%s" $.Release.Namespace .) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- if $users }}
+{{- include "multidc.policy" (dict "root" . "name" (print $name ".routing")) }}
+    resourceRules:
+      - { apiGroups: [""], apiVersions: [v1], operations: [UPDATE], resources: [pods] }
+  matchConditions:
+    - { name: by-a-silo, expression: {{ print "request.userInfo.username in " (uniq $users | toJson) | quote }} }
+  variables:
+    - { name: before, expression: "oldObject.metadata.?labels.orValue({})" }
+    - { name: after, expression: "object.metadata.?labels.orValue({})" }
+  validations:
+    - expression: >-
+        object.spec == oldObject.spec
+        {{- range list "annotations" "finalizers" "ownerReferences" }}
+        && dyn(object.metadata).?{{ . }} == dyn(oldObject.metadata).?{{ . }}
+        {{- end }}
+        && variables.before.all(key, key in variables.after)
+        && variables.after.all(key, key == 'multidc/clustering' || variables.before[?key] == variables.after[?key])
+      reason: Forbidden
+      message: the service account of a silo may change only the label multidc/clustering
+{{- end }}
 
 {{- /*
 The API server rejects a change of an immutable field before it asks any policy, and a forced apply then deletes the object. So only the

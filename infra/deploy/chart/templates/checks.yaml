@@ -33,7 +33,9 @@
   {{- $redises = append $redises .redisSecret -}}
   {{- if gt (int .silos) 1 -}}
     {{- $first := lookup "v1" "Pod" $.Release.Namespace (print $fullName "-0") -}}
-    {{- if or (not .redisSecret) (eq (dig "metadata" "labels" "multidc/clustering" "" $first) "single") -}}
+    {{- $labels := dig "metadata" "labels" dict $first -}}
+    {{- /* The chart of release 0.6.0 marks a pod without Redis as "single". */ -}}
+    {{- if or (not .redisSecret) (hasKey $labels "multidc/standalone") (eq (get $labels "multidc/clustering") "single") -}}
       {{- fail (printf "%s.silos: several silos need Redis. First set %s.redisSecret and run upgrade.sh, then add silos" $at $at) -}}
     {{- end -}}
   {{- end -}}

@@ -1,21 +1,24 @@
 {{- /*
 While a pod is no member of its Orleans cluster, the other silos change its label multidc/clustering from "redis" to "absent". The Services
-select that label because every pod begins with it, also one of an earlier release. So a pod gets requests unless a silo decides otherwise.
+select that label because every pod begins with it, also one of several silos of release 0.6.0. So a pod gets requests unless a silo
+decides otherwise. The silos leave a pod without Redis alone, because it can never become a member. It has the label multidc/standalone.
 */}}
 {{- range $dc := include "multidc.local" . | fromJsonArray }}
 {{- $context := dict "root" $ "dc" $dc }}
-{{- if include "multidc.routes" $context }}
 {{- $labels := include "multidc.labels" $ | fromYaml }}
-{{- $pods := list }}
-{{- range until (int $dc.silos) }}{{ $pods = append $pods (printf "%s-%d" $dc.fullName .) }}{{ end }}
-{{- if not $.Values.serviceAccountName }}
+{{- if ne $dc.fullName (or $dc.serviceAccountName $.Values.serviceAccountName "") }}
 ---
+# It exists even while the values do not need it, because pods that have not been replaced may still use it.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: {{ $dc.fullName }}
   labels: {{ toJson $labels }}
 {{- end }}
+{{- if include "multidc.routes" $context }}
+{{- /* After a scale-down, the pods that are stopping must leave the Services too. */}}
+{{- $pods := list }}
+{{- range until (add $dc.silos 8 | int) }}{{ $pods = append $pods (printf "%s-%d" $dc.fullName .) }}{{ end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -33,9 +36,9 @@ metadata:
   labels: {{ toJson $labels }}
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $dc.fullName }}-routing }
 subjects:
-  - kind: ServiceAccount
-    name: {{ default $dc.fullName $.Values.serviceAccountName | quote }}
-    namespace: {{ quote $.Release.Namespace }}
+  {{- range include "multidc.routingAccounts" $context | fromJsonArray }}
+  - { kind: ServiceAccount, name: {{ quote . }}, namespace: {{ quote $.Release.Namespace }} }
+  {{- end }}
 ---
 # Prometheus must also find the silos that are down, or no alert would report them.
 apiVersion: v1

@@ -4,6 +4,9 @@
 {{- $context := dict "root" $ "dc" $dc }}
 {{- $labels := include "multidc.datacenterLabels" $context | fromYaml }}
 {{- $routes := include "multidc.routes" $context }}
+{{- /* Even a silo without Redis has the label that the Services of several silos select, so that it stays in them: see routing.yaml. */}}
+{{- $routing := dict "multidc/clustering" "redis" }}
+{{- if not $dc.redisSecret }}{{ $_ := set $routing "multidc/standalone" "true" }}{{ end }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -37,17 +40,15 @@ spec:
     matchLabels: {{ toJson $labels }}
   template:
     metadata:
-      labels: {{ merge (dict "multidc/clustering" (ternary "single" "redis" (empty $dc.redisSecret))) $labels $values.podLabels | toJson }}
+      labels: {{ merge $routing $labels $values.podLabels | toJson }}
       annotations:
         {{- merge (dict "multidc/settings" (include "multidc.settings" $context)) $values.podAnnotations | toYaml | nindent 8 }}
     spec:
-      {{- if $routes }}
-      automountServiceAccountToken: true
-      serviceAccountName: {{ default $dc.fullName $values.serviceAccountName | quote }}
-      {{- include "multidc.podPolicy" $ | nindent 6 }}
-      {{- else }}
-      {{- include "multidc.pod" $ | nindent 6 }}
+      automountServiceAccountToken: {{ not (empty $routes) }}
+      {{- with include "multidc.siloAccount" $context }}
+      serviceAccountName: {{ quote . }}
       {{- end }}
+      {{- include "multidc.podPolicy" $ | nindent 6 }}
       # This keeps the silo from being PID 1, which a crash in native code may fail to terminate.
       shareProcessNamespace: true
       # The silo hands over its shards, closes its store, and gives up after 40 s.
@@ -82,7 +83,8 @@ spec:
             {{- end }}
             {{- if $routes }}
             - name: MULTIDC_POD_SELECTOR
-              value: app.kubernetes.io/name=multidc,app.kubernetes.io/instance={{ $.Release.Name }},multidc/datacenter={{ $dc.name }}
+              {{- $release := print "app.kubernetes.io/name=multidc,app.kubernetes.io/instance=" $.Release.Name }}
+              value: {{ $release }},multidc/datacenter={{ $dc.name }},!multidc/standalone
             {{- end }}
           {{- if and $routes (semverCompare ">=1.30.0-0" $.Capabilities.KubeVersion.Version) }}
           # The silo serves until it has left the Services.
