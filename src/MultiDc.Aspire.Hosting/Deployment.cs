@@ -59,5 +59,8 @@ internal static class Deployment
                 variables[name] = new ConnectionStringReference(own, reference.Optional);
             }
         }
+
+        // UseMultiDcApplication reads this name, whatever the resource is called.
+        variables["ConnectionStrings__multidc"] = new ConnectionStringReference(own, optional: false);
     }
 }

@@ -16,13 +16,13 @@ public sealed partial class AspirePublishTests
             builder.AddDockerComposeEnvironment("compose").WithDashboard(false);
         }
 
-        var multidc = builder.AddMultiDc(datacenters: 3, dataFolder: "data");
+        var multidc = builder.AddMultiDc(args[1] == "renamed" ? "store" : "multidc", datacenters: 3, dataFolder: "data");
         foreach (var datacenter in multidc.Resource.Datacenters)
         {
             builder.AddContainer($"placed-{datacenter}", "shop").WithMultiDcDatacenter(multidc, datacenter);
         }
 
-        if (args[1] == "all")
+        if (args[1] != "placed")
         {
             builder.AddContainer("client", "shop").WithReference(multidc).WaitFor(multidc);
             builder.AddContainer("silo", "shop").WithReference(builder.AddOrleans("shop").WithClustering(multidc)).WaitFor(multidc);
@@ -62,6 +62,10 @@ public sealed partial class AspirePublishTests
         Assert.Equal("MultiDc", $"{manifest["silo"]!["env"]!["Orleans__Clustering__ProviderType"]}");
         Assert.Null(manifest["placed-dc1"]!["env"]);
         Assert.Empty(ParametersOf(await PublishManifestAsync("placed")));
+
+        var renamed = (await PublishManifestAsync("renamed"))["both"]!["env"]!;
+        Assert.Equal("{store-dc2.connectionString}", $"{renamed["ConnectionStrings__store"]}");
+        Assert.Equal("{store-dc2.connectionString}", $"{renamed["ConnectionStrings__multidc"]}");
 
         await PublishAsync("compose", "all", "--step", "publish", "--output-path", "compose");
         var compose = await File.ReadAllTextAsync(folder.File("compose/docker-compose.yaml"));
