@@ -60,8 +60,9 @@ internal sealed partial class MultiDcClient
                 : found;
         }
 
+        // Its pages are larger than a watch's, because the scan fails if it falls behind large writes.
         public PollChanges Watch(KeyspaceDescriptor keyspace, int number, WatchFilter filter) => new ShardWatch(
-            keyspace.ShardAt(number), keyspace.FullPlaces, filter, null, WatchPageBytesOf(keyspace.ShardCount),
+            keyspace.ShardAt(number), keyspace.FullPlaces, filter, null, 8 * WatchPageBytesOf(keyspace.ShardCount),
             client.NewWatchContext(patience)).PollAsync;
 
         public Task<ScanReply> ReadPageAsync(

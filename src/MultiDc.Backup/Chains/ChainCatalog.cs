@@ -18,6 +18,9 @@ internal sealed record PointQuery(
 
     /// <summary>True if only permissions are restored, so a keyspace without backups is no error.</summary>
     public bool IsForRights { get; init; }
+
+    /// <summary>True if only some keys of one keyspace are restored, so the points of the others need not fit.</summary>
+    public bool IsForSomeKeys { get; init; }
 }
 
 /// <summary>A point for each keyspace.</summary>
@@ -103,7 +106,7 @@ internal static class ChainCatalog
         }
 
         var choice = new PointChoice(points, newest);
-        if (!query.IsForRights)
+        if (!query.IsForRights && !query.IsForSomeKeys)
         {
             choice = await new CommonInstant(bucket, choice, progress).SettleAsync(cancellationToken).ConfigureAwait(false);
         }

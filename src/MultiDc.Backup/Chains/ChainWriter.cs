@@ -159,7 +159,8 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
     }
 
     // A keyspace that does not answer must not keep the turn.
-    private Task ScanAsync(ChainLog log, CancellationToken cancellationToken) => work.RepeatAsync(
+    private Task ScanAsync(ChainLog log, CancellationToken cancellationToken) => work.Instants.RepeatAsync(
+        keyspace,
         async () =>
         {
             await (turns > 0 ? Task.CompletedTask : TakeTurnAsync(cancellationToken)).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
@@ -168,11 +169,6 @@ internal sealed class ChainWriter(ChainWork work, KeyspaceDescriptor keyspace, C
                 var output = new ChainScanOutput(work, name, log);
                 await reader.ScanAsync(log.Scan.LastKey, log.Position, output, cancellationToken).ConfigureAwait(false);
                 log.Add(null);
-            }
-            catch (BackupException) when (work.Observer is not null)
-            {
-                work.Instants.Excuse(keyspace);
-                throw;
             }
             finally
             {

@@ -23,18 +23,24 @@ internal sealed class CommonInstant(Bucket bucket, PointChoice choice, Reporter 
             return Conclude(choice.Points, fit);
         }
 
-        var newest = choice.Points.Max(static one => one.Segment.At);
+        // Registers have no instant, so their points stay.
+        var newest = fit.Compared.Max(static one => one.Segment.At);
+        var lastStored = fit.Compared.Max(static one => one.Segment.StoredAt);
         var recent = new List<ChosenPoint[]>();
         foreach (var point in choice.Points)
         {
-            recent.Add(await ListRecentAsync(point, newest - LongestStepBack, cancellationToken).ConfigureAwait(false));
+            recent.Add(fit.Compared.Contains(point)
+                ? await ListRecentAsync(point, newest - LongestStepBack, cancellationToken).ConfigureAwait(false)
+                : [point]);
         }
 
-        var times = recent.SelectMany(static points => points).Select(static one => one.Segment.At)
-            .Where(at => at < newest && newest - at <= LongestStepBack).Distinct().OrderDescending();
+        // The service's clock must agree, or a point from a writer's clock that was ahead could pass for a recent one.
+        var times = recent.SelectMany(static points => points).Select(static one => one.Segment)
+            .Where(one => one.At < newest && newest - one.At <= LongestStepBack && lastStored - one.StoredAt <= LongestStepBack)
+            .Select(static one => one.At).Distinct().OrderDescending();
         foreach (var at in times)
         {
-            ChosenPoint[] earlier = [.. recent.Select(points => Array.FindLast(points, one => one.Segment.At <= at)).OfType<ChosenPoint>()];
+            ChosenPoint[] earlier = [.. choice.Points.Zip(recent, (chosen, points) => LastOf(chosen, points, at)).OfType<ChosenPoint>()];
             if (earlier.Length == recent.Count
                 && await CheckAsync(earlier, cancellationToken).ConfigureAwait(false) is { Lagging: [] } found)
             {
@@ -49,6 +55,9 @@ internal sealed class CommonInstant(Bucket bucket, PointChoice choice, Reporter 
             $"the keyspaces have no restore points of one instant near {BackupManifest.Precisely(newest)}, because {Describe(fit)}. "
                 + $"Choose an earlier instant with --at \"{BackupManifest.Precisely(fit.Lagging.Min(static one => one.Segment.At))}\", or "
                 + "restore the keyspaces separately with --keyspace");
+
+        ChosenPoint? LastOf(ChosenPoint chosen, ChosenPoint[] points, DateTimeOffset at) =>
+            fit.Compared.Contains(chosen) ? Array.FindLast(points, one => one.Segment.At <= at) : chosen;
     }
 
     private static string Describe(Fit fit) => string.Join(", and ", fit.Lagging.Select(static one =>
@@ -90,7 +99,7 @@ internal sealed class CommonInstant(Bucket bucket, PointChoice choice, Reporter 
             return known.Count == points.Count ? whole : whole with { Instant = null };
         }
 
-        return fits.FirstOrDefault() ?? new([], [], null);
+        return fits.FirstOrDefault() ?? new([], [], [], null);
     }
 
     private Fit FitTo((ChosenPoint Chosen, ChainPoint Point) newest, List<(ChosenPoint Chosen, ChainPoint Point)> points)
@@ -115,7 +124,8 @@ internal sealed class CommonInstant(Bucket bucket, PointChoice choice, Reporter 
             }
         }
 
-        return new(lagging, unrelated, lagging.Count + unrelated.Count == 0 ? newest.Point.From : null);
+        var compared = points.ConvertAll(static one => one.Chosen);
+        return new(compared, lagging, unrelated, lagging.Count + unrelated.Count == 0 ? newest.Point.From : null);
     }
 
     // The points of the same keyspace up to the chosen one, back to the last one before a time. Earliest first.
@@ -126,7 +136,7 @@ internal sealed class CommonInstant(Bucket bucket, PointChoice choice, Reporter 
         [
             .. from chain in await bucket.ListLogsAsync(own.Keyspace, cancellationToken).ConfigureAwait(false)
                where chain.Name.System == own.System && chain.Name.Origin == own.Origin
-               from point in chain.Points
+               from point in PointOrder.WithReliableTimes(chain, bucket.Time.GetUtcNow())
                where point.At <= chosen.Segment.At
                orderby point.At
                select new ChosenPoint(new(chain.Name, []), point),
@@ -135,8 +145,9 @@ internal sealed class CommonInstant(Bucket bucket, PointChoice choice, Reporter 
     }
 
     /// <summary>How points relate to the instant of one of them.</summary>
+    /// <param name="Compared">The points of keyspaces with Raft shards that could be read.</param>
     /// <param name="Lagging">Their keyspaces had other contents at that instant.</param>
     /// <param name="Unrelated">They were not backed up together with it.</param>
     /// <param name="Instant">The instant, if all points belong to it.</param>
-    private sealed record Fit(List<ChosenPoint> Lagging, List<ChosenPoint> Unrelated, DateTimeOffset? Instant);
+    private sealed record Fit(List<ChosenPoint> Compared, List<ChosenPoint> Lagging, List<ChosenPoint> Unrelated, DateTimeOffset? Instant);
 }

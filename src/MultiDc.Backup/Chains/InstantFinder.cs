@@ -1,3 +1,4 @@
+using MultiDc.Grains;
 using MultiDc.Ring;
 
 namespace MultiDc.Backup.Chains;
@@ -12,8 +13,13 @@ internal sealed record SystemInstant(
 /// <summary>Finds the instants at which all chains make their restore points, so that these fit together.</summary>
 internal sealed class InstantFinder(ChainWork work) : IDisposable
 {
+    private const int PeriodsUntilExcuse = 30;
+
     // Searches that fail although all shards answer have paused writes in vain.
     private static readonly TimeSpan LongestRest = TimeSpan.FromMinutes(5);
+
+    // Chains that skipped different instants might never have one in common.
+    private static readonly TimeSpan PatienceWithLateChains = TimeSpan.FromSeconds(15);
 
     private readonly Lock gate = new();
     private readonly SemaphoreSlim turn = new(1);
@@ -23,11 +29,13 @@ internal sealed class InstantFinder(ChainWork work) : IDisposable
     private readonly List<string> waiting = [];
     private TaskCompletionSource changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long begun;
+    private int rounds;
 
     // Only for the holder of the turn.
     private (long Number, SystemInstant? Instant) last;
     private (long Since, TimeSpan Length) rest;
     private TimeSpan restAfterFailure;
+    private string[] lastServed = [];
 
     /// <summary>The keyspaces of a backup that has only some. Null: all.</summary>
     public IReadOnlyCollection<string>? Only { get; set; }
@@ -36,7 +44,11 @@ internal sealed class InstantFinder(ChainWork work) : IDisposable
         [.. work.View.Keyspaces.Where(one => !one.HasRegisters && (Only is null || Only.Contains(one.Name)))];
 
     /// <summary>Makes the next instant wait until each keyspace has been scanned. Chains that end at their first point need that.</summary>
-    public void AwaitAll() => Change(() => awaited.UnionWith(Keyspaces.Select(static one => one.Group)));
+    public void AwaitAll() => Change(() =>
+    {
+        rounds++;
+        awaited.UnionWith(Keyspaces.Select(static one => one.Group));
+    });
 
     public bool Awaits(KeyspaceDescriptor keyspace)
     {
@@ -48,6 +60,31 @@ internal sealed class InstantFinder(ChainWork work) : IDisposable
 
     /// <summary>A keyspace that fails must not hold back the backups of the others.</summary>
     public void Excuse(KeyspaceDescriptor keyspace) => Change(() => awaited.Remove(keyspace.Group));
+
+    /// <summary>Repeats an attempt until it succeeds, and excuses the keyspace if it keeps failing.</summary>
+    public Task RepeatAsync(KeyspaceDescriptor keyspace, Func<Task> attempt, CancellationToken cancellationToken)
+    {
+        long? firstFailure = null;
+        return work.RepeatAsync(
+            async () =>
+            {
+                try
+                {
+                    await attempt().ConfigureAwait(false);
+                }
+                catch (BackupException)
+                {
+                    firstFailure ??= work.Time.GetTimestamp();
+                    if (work.Time.GetElapsedTime(firstFailure.Value) >= PeriodsUntilExcuse * work.PointEvery)
+                    {
+                        Excuse(keyspace);
+                    }
+
+                    throw;
+                }
+            },
+            cancellationToken);
+    }
 
     /// <summary>Returns an instant after this call. The first caller searches for all who are waiting.</summary>
     public async Task<SystemInstant> NextAsync(KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
@@ -110,7 +147,9 @@ internal sealed class InstantFinder(ChainWork work) : IDisposable
     {
         lock (gate)
         {
-            return Array.Exists(Keyspaces, one => awaited.Contains(one.Group) && !waiting.Contains(one.Group)) ? changed.Task : null;
+            var late = work.Time.GetElapsedTime(rest.Since) < PatienceWithLateChains ? lastServed : [];
+            var absent = Keyspaces.Select(static one => one.Group).Except(waiting);
+            return absent.Any(group => awaited.Contains(group) || late.Contains(group)) ? changed.Task : null;
         }
     }
 
@@ -118,18 +157,24 @@ internal sealed class InstantFinder(ChainWork work) : IDisposable
     {
         var begunAt = work.Time.GetTimestamp();
         var all = Keyspaces;
-        var served = Array.FindAll(all, Awaits);
-        var failures = new Dictionary<string, BackupException>();
-        var (moment, failure) = await TryFindAsync(all, cancellationToken).ConfigureAwait(false);
-        if (failure is not null)
+        int round;
+        lock (gate)
         {
-            await FindSilentAsync(all, failures, cancellationToken).ConfigureAwait(false);
+            round = rounds;
+            lastServed = [.. waiting];
         }
 
-        // The restore points of the other keyspaces can still be restored without the silent ones.
+        var failures = all.Where(static one => one.IsRestoring).ToDictionary(
+            static one => one.Name, static one => BackupProblem.Of(one.Name, RejectionReason.NotReady, "it is being restored"));
         var answering = Array.FindAll(all, one => !failures.ContainsKey(one.Name));
-        if (failures.Count > 0 && work.Observer is not null)
+        var (moment, failure) = await TryFindAsync(answering, cancellationToken).ConfigureAwait(false);
+
+        // The restore points of the other keyspaces can still be restored without the silent ones.
+        if (failure is not null && work.Observer is not null
+            && await FindSilentAsync(answering, cancellationToken).ConfigureAwait(false) is { Count: > 0 } silent)
         {
+            failures = failures.Concat(silent).ToDictionary();
+            answering = Array.FindAll(all, one => !failures.ContainsKey(one.Name));
             (moment, failure) = await TryFindAsync(answering, cancellationToken).ConfigureAwait(false);
         }
 
@@ -139,11 +184,23 @@ internal sealed class InstantFinder(ChainWork work) : IDisposable
         }
         else if (answering.Length > 0)
         {
-            Change(() => awaited.ExceptWith(served.Select(static one => one.Group)));
+            EndRound(round);
         }
 
         PlanRest(begunAt, wasInVain: failure is not null);
         return new(moment, all.ToDictionary(static one => one.Name, one => ContentsOf(one.Name, moment)), failures);
+    }
+
+    // A round that has begun during the search still needs its own instant.
+    private void EndRound(int round)
+    {
+        lock (gate)
+        {
+            if (round == rounds)
+            {
+                awaited.Clear();
+            }
+        }
     }
 
     // Even after a slow search, all chains get the time to store their points and return.
@@ -173,21 +230,34 @@ internal sealed class InstantFinder(ChainWork work) : IDisposable
         }
     }
 
-    private Task FindSilentAsync(
-        KeyspaceDescriptor[] keyspaces, Dictionary<string, BackupException> failures, CancellationToken cancellationToken) =>
-        Task.WhenAll(keyspaces.Select(async keyspace =>
+    // A keyspace that is so slow that the pauses of the others end too early counts as silent, unless all are.
+    private async Task<Dictionary<string, BackupException>> FindSilentAsync(
+        KeyspaceDescriptor[] keyspaces, CancellationToken cancellationToken)
+    {
+        var probes = await Task.WhenAll(keyspaces.Select(one => ProbeAsync(one, cancellationToken))).ConfigureAwait(false);
+        var isAnyQuick = Array.Exists(probes, static probe => probe.Failure is null);
+        return probes.Where(probe => probe.Failure is not null && (isAnyQuick || !probe.HasAnswered))
+            .ToDictionary(static probe => probe.Keyspace, static probe => probe.Failure!);
+    }
+
+    private async Task<Probe> ProbeAsync(KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
+    {
+        var begunAt = work.Time.GetTimestamp();
+        try
         {
-            try
-            {
-                await CommonMoment.ReadRevisionsAsync(work.Source.Client, keyspace, work.Source.Timeout, cancellationToken)
-                    .ConfigureAwait(false);
-            }
-            catch (BackupException exception)
-            {
-                lock (gate)
-                {
-                    failures.Add(keyspace.Name, exception);
-                }
-            }
-        }));
+            await CommonMoment.ReadRevisionsAsync(work.Source.Client, keyspace, work.Source.Timeout, cancellationToken)
+                .ConfigureAwait(false);
+        }
+        catch (BackupException exception)
+        {
+            return new(keyspace.Name, HasAnswered: false, exception);
+        }
+
+        var tooSlow = work.Time.GetElapsedTime(begunAt) > Cut.MaxPause / 2
+            ? BackupProblem.Of(keyspace.Name, RejectionReason.Unavailable, "it answers too slowly for a consistent snapshot")
+            : null;
+        return new(keyspace.Name, HasAnswered: true, tooSlow);
+    }
+
+    private sealed record Probe(string Keyspace, bool HasAnswered, BackupException? Failure);
 }

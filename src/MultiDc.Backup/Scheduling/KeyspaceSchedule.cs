@@ -17,6 +17,7 @@ internal sealed class KeyspaceSchedule(ChainWork work, BackupPlan plan, Keyspace
     private volatile ChainName? restorable;
     private DateTimeOffset dueAt;
     private int failures;
+    private bool wasAlone;
 
     // Such chains end at their only point, so all keyspaces must begin them together.
     private bool RunsInRounds => kind == ChainKind.Scheduled && !keyspace.HasRegisters;
@@ -34,7 +35,7 @@ internal sealed class KeyspaceSchedule(ChainWork work, BackupPlan plan, Keyspace
         var stop = stopping.Token;
         try
         {
-            await work.RepeatAsync(() => ResumeAsync(stop), stop).ConfigureAwait(false);
+            await work.Instants.RepeatAsync(keyspace, () => ResumeAsync(stop), stop).ConfigureAwait(false);
             while (work.FindNow(keyspace) is not null || running.Length > 0)
             {
                 await AuditAsync(stop).ConfigureAwait(false);
@@ -162,12 +163,7 @@ internal sealed class KeyspaceSchedule(ChainWork work, BackupPlan plan, Keyspace
             if (writer.IsFinished)
             {
                 NoteSuccess();
-                if (RunsInRounds && writer.WasAlone && writer.Name == last && work.Instants.Keyspaces.Length > 1)
-                {
-                    // Its point fits no point of the other keyspaces.
-                    dueAt = work.Time.GetUtcNow();
-                }
-
+                RepeatIfAlone(writer);
                 return;
             }
 
@@ -195,6 +191,17 @@ internal sealed class KeyspaceSchedule(ChainWork work, BackupPlan plan, Keyspace
                     this, ++failures > 2 ? $"chains of keyspace {keyspace.Name} end early: {exception.Message}" : null);
             }
         }
+    }
+
+    // Its point fits no point of the other keyspaces. If that happens twice, the next scheduled backup must do.
+    private void RepeatIfAlone(ChainWriter writer)
+    {
+        if (RunsInRounds && writer.WasAlone && !wasAlone && writer.Name == last && work.Instants.Keyspaces.Length > 1)
+        {
+            dueAt = work.Time.GetUtcNow();
+        }
+
+        wasAlone = writer.WasAlone;
     }
 
     private void NoteSuccess()

@@ -11,8 +11,14 @@ internal sealed class ShardFollower(int number, PollChanges poll, ChangeBuffer c
 
     public int Number => number;
 
-    /// <summary>The revision of the first page, before which no other page may lie. Null until it has arrived.</summary>
+    /// <summary>The revision of the first page. Null until it has arrived.</summary>
     public Revision? Start { get; private set; }
+
+    /// <summary>
+    /// The revision from which any replica may serve the next page. Null if it must be linearizable: the first page must, and so must all
+    /// pages of a silo that cannot wait for transactions afterwards.
+    /// </summary>
+    public Revision? LeastOfPages { get; private set; }
 
     /// <summary>All changes up to here were collected.</summary>
     public Revision Position { get; private set; }
@@ -36,7 +42,8 @@ internal sealed class ShardFollower(int number, PollChanges poll, ChangeBuffer c
             {
                 Position = page.Revision;
                 Start = page.Revision;
-                HasTransactions = page.LastTransaction.Value > 0;
+                HasTransactions = page.LastTransaction?.Value > 0;
+                LeastOfPages = page.LastTransaction is null ? null : page.Revision;
             }
 
             Require(page.Revision);

@@ -201,7 +201,8 @@ internal sealed class SnapshotAttempt : IDisposable
     private async Task<ScanReply> ReadPageAsync(ShardFollower shard, ScanRequest request, CancellationToken cancellationToken)
     {
         failure?.Throw();
-        var page = await source.ReadPageAsync(keyspace, shard.Number, request, shard.Start, cancellationToken).ConfigureAwait(false);
+        var page = await source.ReadPageAsync(keyspace, shard.Number, request, shard.LeastOfPages, cancellationToken)
+            .ConfigureAwait(false);
         shard.NotePage(page);
         return page;
     }
@@ -221,7 +222,7 @@ internal sealed class SnapshotAttempt : IDisposable
             }
 
             shard.SkipUnchanged(look);
-            shard.Require(look.LastTransaction);
+            shard.Require(look.LastTransaction.GetValueOrDefault());
         }
 
         await ReachAsync(LeastCut(), cancellationToken).ConfigureAwait(false);

@@ -139,7 +139,12 @@ internal static partial class BackupCommand
                 var needsName = wanted.FromSystem is null && (wanted.Overwrite || parsed.GetValue(missingOnly) || grain is not null);
                 var target = await actions.FindTargetAsync(work.Client, work.Timeout, needsName, cancellationToken)
                     .ConfigureAwait(false);
-                var targeted = query with { Target = target, IsForRights = parsed.GetValue(onlyRights) };
+                var targeted = query with
+                {
+                    Target = target,
+                    IsForRights = parsed.GetValue(onlyRights),
+                    IsForSomeKeys = parsed.GetValue(missingOnly) || grain is not null,
+                };
                 var manifest = await actions.FetchAsync(targeted, fetched.Path, cancellationToken).ConfigureAwait(false);
 
                 // A system's id names it too.

@@ -92,7 +92,7 @@ internal sealed class MemoryShard : IDisposable
             var reply = CutLook.IsLook(request)
                 ? pause.AddTo(CutLook.Answer(request, state.Applied, machine.Open, machine.LastChange, History))
                 : ResultOf(KeyValueReader.ScanAsync(state, request));
-            return reply with { LastTransaction = new(machine.LastTransaction.Value) };
+            return reply with { LastTransaction = new Revision(machine.LastTransaction.Value) };
         });
     }
 

@@ -107,6 +107,32 @@ public sealed class CommonInstantTests : IAsyncLifetime
         await UntilAsync("another point", () => bench.Count("-point") > before);
     }
 
+    [Fact]
+    public async Task A_keyspace_whose_chains_cannot_be_read_does_not_stop_the_scheduled_backups_of_the_others()
+    {
+        await using (bench.Start(system.Client, new() { Continuous = false }))
+        {
+            await UntilAsync("a backup", () => bench.Count("-point") == 2);
+        }
+
+        bench.Archived = bench.Objects.Keys.Order().First(static name => name.StartsWith("chains/payments/", StringComparison.Ordinal));
+        await using var successor = bench.Start(system.Client, new() { Continuous = false, Every = "1s" });
+
+        await UntilAsync("another backup", () => bench.Count("-point") > 2);
+    }
+
+    [Fact]
+    public async Task A_rollback_of_some_keys_takes_the_last_point_of_each_keyspace()
+    {
+        await CreateAsync("default", "payments");
+        await OrderAsync();
+        await CreateWithoutLastOrderAsync();
+
+        var choice = await ChooseAsync(new() { IsForSomeKeys = true });
+
+        Assert.Equal((await TimesOfAsync("payments")).Max(), choice.Points.Max(static one => one.Segment.At));
+    }
+
     private static void RequireOneInstant(BackupFolder folder, BackupManifest manifest)
     {
         Assert.True(manifest.IsExact);

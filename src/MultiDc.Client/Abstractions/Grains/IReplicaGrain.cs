@@ -413,9 +413,12 @@ internal sealed record ScanReply(
     [Id(10)]
     internal IndexTracker[]? Trackers { get; init; }
 
-    /// <summary>For a linearizable page or look: no step of a transaction follows this revision. Zero if the shard never had one.</summary>
+    /// <summary>
+    /// For a linearizable page or look: no step of a transaction follows this revision. Zero if the shard never had one, and null from a
+    /// silo of the previous release.
+    /// </summary>
     [Id(11)]
-    internal Revision LastTransaction { get; init; }
+    internal Revision? LastTransaction { get; init; }
 }
 
 /// <summary>The status of a replica.</summary>
