@@ -269,6 +269,7 @@ internal sealed class FakeDatacenters : IDatacenterLinks
     }
 
     /// <summary>The client asks the operator's grain only to drop a keyspace.</summary>
+    [System.Diagnostics.CodeAnalysis.SuppressMessage("Performance", "CA1852", Justification = "DispatchProxy derives from it.")]
     internal class FakeOperator : DispatchProxy
     {
         public Func<string, ulong?, Task<WriteResult>>? Drop { get; set; }
