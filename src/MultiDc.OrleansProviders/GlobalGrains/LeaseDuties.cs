@@ -131,7 +131,12 @@ internal sealed partial class LeaseDuties(
 
         // A grain that hangs is cut off, so that it can neither answer nor write any more.
         var held = await activations.DeactivateAsync(IsStillHeld, "The grain is being restored from a backup.", Requested, ended);
-        Array.ForEach(held, activations.Remove);
+        foreach (var ownership in held)
+        {
+            ownership.WasHeld = true;
+            activations.Remove(ownership);
+        }
+
         return held.Length;
 
         bool IsStillHeld(Ownership one) => view.FindHolds(one.Grain).Any(watch.View.Holds.ContainsKey);

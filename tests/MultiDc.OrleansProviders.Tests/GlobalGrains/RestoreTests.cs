@@ -115,6 +115,25 @@ public sealed class RestoreTests(World world) : IClassFixture<World>, IDisposabl
     }
 
     [Fact]
+    public async Task A_call_that_a_held_grain_began_before_the_restore_does_not_run_after_it()
+    {
+        await BackUpAndDamageAsync(Kind.Overwrite);
+        var calling = Tally("us", "payer").AddToLaterAsync(Tally("us"), 0);
+        await world.UntilAsync(() => world.Notes[$"{key}payer", "waits"] == 1);
+        var silo = world["us"].Services.GetRequiredService<LocalSilo>();
+
+        // The silo closes the hold after it has cut the payer off. So the payer's call finds the payee held.
+        var restoring = RestoreAsync(Kind.Overwrite);
+        await world.UntilAsync(() => restoring.IsCompleted || silo.State.IsClosedByHold(Id));
+        world.Notes.GateOf($"{key}payer").SetResult();
+        await restoring;
+
+        await Assert.ThrowsAnyAsync<Exception>(() => calling);
+        await Task.Delay(1000);
+        await RequireRestoredAsync();
+    }
+
+    [Fact]
     public async Task The_grains_of_a_restore_that_has_died_continue_when_its_hold_expires()
     {
         await BackUpAndDamageAsync(Kind.Grain);

@@ -16,6 +16,10 @@ internal sealed class CallingGrain : IConfigureGrainTypeComponents
     /// <summary>The activation that makes a call, if it is global.</summary>
     public static Ownership? Of(IOutgoingGrainCallContext call) => call.SourceContext?.GetComponent<Ownership>() ?? Current.Value;
 
+    /// <summary>The same, but null in background work that has outlived its activation.</summary>
+    public static Ownership? OriginOf(IOutgoingGrainCallContext call) =>
+        call.SourceContext?.GetComponent<Ownership>() ?? (Current.Value is { IsValid: true } ownership ? ownership : null);
+
     public void Configure(GrainType grainType, GrainProperties properties, GrainTypeSharedContext shared)
     {
         if (shared.GetComponent<IGrainActivator>() is { } inner)

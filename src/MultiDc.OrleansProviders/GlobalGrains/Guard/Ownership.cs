@@ -23,6 +23,7 @@ internal sealed class Ownership(IGrainContext context, Guid id, TimeProvider tim
     private volatile bool isLeaving;
     private volatile bool hasEnded;
     private volatile bool holdsNewCalls;
+    private volatile bool wasHeld;
     private volatile PatientCaller? patientCaller;
 
     public IGrainContext Context => context;
@@ -65,6 +66,9 @@ internal sealed class Ownership(IGrainContext context, Guid id, TimeProvider tim
 
     /// <summary>True while new calls wait at their callers, because it is about to move.</summary>
     public bool HoldsNewCalls { get => holdsNewCalls; set => holdsNewCalls = value; }
+
+    /// <summary>True if a restore has ended it. Calls that it still makes come from a state that was discarded.</summary>
+    public bool WasHeld { get => wasHeld; set => wasHeld = value; }
 
     /// <summary>Null unless its class has cached reads.</summary>
     public ActivationReads? Reads { get; set; }

@@ -45,6 +45,16 @@ internal sealed class CallRouter(
 
     public void Forget(GrainId grain) => hints.Forget(grain);
 
+    /// <summary>A restore undoes what the caller has done, so its call must not take effect after that restore.</summary>
+    public void RefuseIfRestored(Ownership? origin, GrainId target)
+    {
+        if (origin is not null && (origin.WasHeld || silo.State.IsClosedByHold(origin.Grain)))
+        {
+            metrics.RefusedCalls.Add(1);
+            throw new GlobalGrainUnavailableException(target, "a restore from a backup has ended the calling activation");
+        }
+    }
+
     public Task<Response> RouteAsync(RelayedCall call)
     {
         if (call.IsOneWay)
@@ -100,6 +110,7 @@ internal sealed class CallRouter(
                 route = await LookUpAsync(call, facts, isRetry: number > 0);
             }
 
+            RefuseIfRestored(call.Origin, grain);
             call.Sender = silo.Lease?.Record.Id;
             var sentAt = silo.Time.GetTimestamp();
             var attempt = await (call.IsOneWay ? FollowOneWayAsync(route, call) : FollowAsync(route, call, cacheKey));
@@ -188,6 +199,7 @@ internal sealed class CallRouter(
         var refusal = $"no silo of cluster '{cluster}' is running with MultiDc streams";
         foreach (var other in silo.View.HostsOf(StreamGrains.Type)[cluster].OrderBy(_ => silo.Random.Next()))
         {
+            RefuseIfRestored(call.Origin, call.Target);
             var attempt = await links.SendAsync(other, FrameKind.Call, call);
             if (attempt.Response is { } response)
             {
@@ -211,6 +223,7 @@ internal sealed class CallRouter(
             var refusals = new List<(string? Cluster, string Reason)>();
             foreach (var other in ListObserverHosts(hint).Where(one => !answered.Contains(one?.Cluster) && CanRead(one, call)))
             {
+                RefuseIfRestored(call.Origin, call.Target);
                 var sent = other is null ? delivery.DeliverAsync(call, isPlain: true) : links.SendAsync(other, FrameKind.Call, call);
                 var attempt = await sent;
                 if (attempt.Response is not { } response)

@@ -64,6 +64,11 @@ internal sealed class OutgoingFilter(IServiceProvider services, MessagingOptions
             return context.Invoke();
         }
 
+        if (isSilo)
+        {
+            Router.RefuseIfRestored(CallingGrain.OriginOf(context), target);
+        }
+
         return isSilo && Router.IsDirect(target, CanRepeat(request))
             ? CallDirectlyAsync(context)
             : RelayAsync(context, Describe(context, request.GetCancellationToken()));
@@ -151,6 +156,7 @@ internal sealed class OutgoingFilter(IServiceProvider services, MessagingOptions
             Version = (context.Grain as GrainReference)?.InterfaceVersion ?? 0,
             Caller = isSilo ? Contexts?.GrainContext.GrainId : null,
             Source = SourceOf(context),
+            Origin = CallingGrain.OriginOf(context),
             RoutingTimeout = StreamGrains.IsDelivery(context.Request) ? messaging.ResponseTimeout : null,
             WaitsForAcknowledgement = isAwaited && messaging.WaitForCancellationAcknowledgement,
 

@@ -1,5 +1,6 @@
 using MultiDc.OrleansProviders.GlobalGrains.Caching;
 using MultiDc.OrleansProviders.GlobalGrains.Core;
+using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using Orleans.CodeGeneration;
 using Orleans.Serialization.Invocation;
 
@@ -73,6 +74,10 @@ internal sealed class RelayedCall
 
     [field: NonSerialized]
     public CallSource Source { get; init; }
+
+    /// <summary>The activation that makes the call, if it is global.</summary>
+    [field: NonSerialized]
+    public Ownership? Origin { get; init; }
 
     [field: NonSerialized]
     public CancellationToken Cancellation { get; private set; }
