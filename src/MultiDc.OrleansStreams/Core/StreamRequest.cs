@@ -16,7 +16,12 @@ internal abstract record StreamRequest
     [GenerateSerializer, Immutable, Alias("MultiDc.Streams.Subscribe")]
     public sealed record Subscribe(
         [property: Id(0)] Subscriber Subscriber, [property: Id(1)] Position? From = null, [property: Id(2)] Position? After = null)
-        : StreamRequest;
+        : StreamRequest
+    {
+        /// <summary>In a client's renewal: the epoch that it follows. A client of 0.6.0 leaves it zero.</summary>
+        [Id(3)]
+        public long Epoch { get; init; }
+    }
 
     /// <summary>Says that a handler is attached, and rewinds if <paramref name="From"/> is set.</summary>
     [GenerateSerializer, Immutable, Alias("MultiDc.Streams.Resume")]

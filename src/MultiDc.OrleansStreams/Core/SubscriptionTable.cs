@@ -33,6 +33,15 @@ internal sealed class SubscriptionTable(IEnumerable<SubscriptionRecord> stored, 
         if (Find(request.Subscriber.Id) is { } existing)
         {
             existing.HeardAt = commit.Now.Elapsed;
+
+            // A restore has brought an older epoch back, whose deliveries the client would refuse.
+            if (request.Epoch > existing.Record.Epoch)
+            {
+                existing.Record = existing.Record with { Epoch = Math.Max(commit.Number, request.Epoch + 1) };
+                commit.Save(existing.Record);
+                existing.RetryNow();
+            }
+
             return Describe(existing);
         }
 

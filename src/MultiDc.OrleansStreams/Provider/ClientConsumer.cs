@@ -41,12 +41,12 @@ internal sealed class ClientConsumer : Consumer, IStreamObserver
 
     private static async ValueTask RenewAsync(DurableStreamProvider provider, Receiver receiver)
     {
-        if (receiver is not { Handler: not null, Cursor: { } cursor })
+        if (receiver is not { Handler: not null, Renewal: { } renewal })
         {
             return;
         }
 
-        var reply = await receiver.RegisterAsync(provider.Caller, new StreamRequest.Subscribe(receiver.Subscriber, After: cursor));
+        var reply = await receiver.RegisterAsync(provider.Caller, renewal);
         if (!reply.IsDone && !provider.IsDisposed)
         {
             provider.Context.Logger.TaskFailed(LogLevel.Warning, receiver.Stream, "renew this client's subscription", reply.Detail);

@@ -40,6 +40,18 @@ internal sealed class Receiver(StreamName stream, Subscriber subscriber, IEventH
         }
     }
 
+    /// <summary>The request that keeps a client's subscription. Null until the stream has said where it is.</summary>
+    public StreamRequest.Subscribe? Renewal
+    {
+        get
+        {
+            lock (gate)
+            {
+                return epoch == 0 ? null : new(subscriber, After: handled) { Epoch = epoch };
+            }
+        }
+    }
+
     /// <summary>The last handled event while a delivery of this epoch is in progress, and otherwise null.</summary>
     public Position? FindProgress(long ofEpoch)
     {

@@ -54,6 +54,21 @@ public sealed class AbsenceTests
         Assert.Equal(isDeleted, DeletesOldest(state));
     }
 
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(3, false)]
+    [InlineData(9000, true)]
+    public void A_renewal_raises_an_epoch_that_a_restore_has_lowered(long ofClient, bool isRaised)
+    {
+        var record = new SubscriptionRecord(new(Guid.Empty, Client, "eu"), 3, default);
+        var state = StateWith(1, new(), record);
+
+        var reply = state.Subscriptions.Subscribe(state.Begin(YearLater), new(record.Subscriber) { Epoch = ofClient });
+
+        Assert.Equal(isRaised ? ofClient + 1 : 3, reply.Epoch);
+        Assert.Equal(reply.Epoch, state.Subscriptions.All.Single().Record.Epoch);
+    }
+
     [Fact]
     public void A_class_that_may_subscribe_keeps_events_up_to_the_limit_of_an_absent_subscriber()
     {
