@@ -23,6 +23,14 @@ internal static class LiveKeys
         return false;
     }
 
+    /// <summary>True if the keyspace has keys that a running process may rely on.</summary>
+    public static async Task<bool> AnyOfProcessesAsync(BackupWork work, KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
+    {
+        RestorePass.Show(keyspace.Name, RestorePass.Look);
+        return !keyspace.HasRegisters && await PatientScan.RunAsync(work, keyspace.Name, null, null, cancellationToken)
+            .AnyAsync(new ProcessKeys(keyspace).IsHeld, cancellationToken).ConfigureAwait(false);
+    }
+
     public static async Task<bool> AnyAsync(BackupWork work, KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
     {
         RestorePass.Show(keyspace.Name, RestorePass.Look);

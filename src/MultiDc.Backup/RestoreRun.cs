@@ -174,19 +174,18 @@ internal sealed class RestoreRun
         }
 
         // Unlike a reset, new shards keep the leases and the other keys of running processes.
-        if ((!options.Overwrite || hasRunningSilos)
-            && await revisions.TryReplaceShardsAsync(backup, keyspace, cancellationToken).ConfigureAwait(false))
+        if (await revisions.TryReplaceShardsAsync(backup, keyspace, cancellationToken).ConfigureAwait(false))
         {
             return into with { Keyspace = await restore.WaitForNewAsync(keyspace.Name, keyspace, cancellationToken).ConfigureAwait(false) };
         }
 
-        if (hasRunningSilos)
+        if (hasRunningSilos || await LiveKeys.AnyOfProcessesAsync(work, keyspace, cancellationToken).ConfigureAwait(false))
         {
             throw new BackupException(
                 BackupError.Rejected,
                 $"keyspace {Shown.Quoted(keyspace.Name)} has smaller revisions than the backup, and the silos refuse to give it new "
-                    + "shards. Replacing it would take the leases of a running application, so nothing was written to it. Stop that "
-                    + $"application, or give {work.Words.AllowLowerRevisions}");
+                    + "shards. Replacing it would take the locks, leases or membership of running processes, so nothing was written to "
+                    + $"it. Stop them and drop the keyspace, or give {work.Words.AllowLowerRevisions}");
         }
 
         await revisions.ResetAsync(backup, keyspace, closed, cancellationToken).ConfigureAwait(false);

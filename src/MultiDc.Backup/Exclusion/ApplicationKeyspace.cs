@@ -38,6 +38,10 @@ internal sealed class ApplicationKeyspace(SystemWork work, string keyspace, stri
         ];
     }
 
+    /// <summary>True if the application keeps the settings of its global grains here.</summary>
+    public async Task<bool> HasSettingsAsync(CancellationToken cancellationToken) =>
+        await live.GetEntryAsync($"{Global}settings", cancellationToken).ConfigureAwait(false) is not null;
+
     /// <summary>The silos without global grains that store grains here, each with its key and the revision of its last renewal.</summary>
     public async Task<Dictionary<Renewal, ApplicationSilo>> ReadPlainSilosAsync(CancellationToken cancellationToken)
     {

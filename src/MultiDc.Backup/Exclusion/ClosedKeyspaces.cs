@@ -29,8 +29,7 @@ internal sealed class ClosedKeyspaces(SystemWork work)
     /// <exception cref="BackupException">A silo would serve clients during the restore.</exception>
     public async Task RequireCurrentSilosAsync(CancellationToken cancellationToken)
     {
-        var ring = await work.Client.GetRingAsync(cancellationToken).ConfigureAwait(false)
-            ?? throw new BackupException(BackupError.Unavailable, "no datacenter returned the list of silos");
+        var ring = await ReadRingAsync(cancellationToken).ConfigureAwait(false);
         if (ring.Members.FirstOrDefault(static member => member.Protocol < SiloProtocol.Current) is { } old)
         {
             throw new BackupException(
@@ -49,7 +48,7 @@ internal sealed class ClosedKeyspaces(SystemWork work)
             unchanged.Add(keyspace.Name);
         }
 
-        await ChangeAsync(keyspace.Name, new() { Restore = Id }, cancellationToken).ConfigureAwait(false);
+        await CloseInRingAsync(keyspace.Name, cancellationToken).ConfigureAwait(false);
         await WaitForSilosAsync(keyspace, isClosed: true, cancellationToken).ConfigureAwait(false);
     }
 
@@ -85,6 +84,33 @@ internal sealed class ClosedKeyspaces(SystemWork work)
         }
 
         unchanged.Clear();
+    }
+
+    private async Task<RingSnapshot> ReadRingAsync(CancellationToken cancellationToken) =>
+        await work.Client.GetRingAsync(cancellationToken).ConfigureAwait(false)
+        ?? throw new BackupException(BackupError.Unavailable, "no datacenter returned the list of silos");
+
+    // The ring refuses if it has changed meanwhile, or if the datacenter's copy lags.
+    private async Task CloseInRingAsync(string name, CancellationToken cancellationToken)
+    {
+        var startedAt = Stopwatch.GetTimestamp();
+        while (true)
+        {
+            var ring = await ReadRingAsync(cancellationToken).ConfigureAwait(false);
+            var close = new KeyspaceChange { Restore = Id, SeenRing = ring.Version.Value };
+            var result = await work.Client.AlterKeyspaceAsync(name, close, cancellationToken).ConfigureAwait(false);
+            if (result is Applied)
+            {
+                return;
+            }
+
+            if (result is not Rejected { Reason: RejectionReason.InvalidArgument } || Stopwatch.GetElapsedTime(startedAt) > LongestRingLag)
+            {
+                throw BackupProblem.Of(name, result);
+            }
+
+            await Task.Delay(Pause, cancellationToken).ConfigureAwait(false);
+        }
     }
 
     private async Task ChangeAsync(string name, KeyspaceChange change, CancellationToken cancellationToken)

@@ -119,31 +119,42 @@ internal sealed class GrainHolds(SystemWork work) : IAsyncDisposable
             ?? throw new BackupException(BackupError.Unavailable, "no datacenter returned its keyspaces");
         var others = all.Where(one => one.Name != here.Name && one is { HasRegisters: false, Purpose: null or KeyspacePurpose.Application })
             .Select(one => new ApplicationKeyspace(work, one.Name, here.Application)).ToArray();
-        var found = await Task.WhenAll(others.Select(other => TryReadSilosAsync(other, cancellationToken))).ConfigureAwait(false);
-        var at = Array.FindIndex(found, ofOther => Array.Exists(ofOther, silo => silo.MayUse(here.Name)));
-        if (at < 0)
+        var looks = await Task.WhenAll(others.Select(other => LookAsync(other, cancellationToken))).ConfigureAwait(false);
+        if (Array.Find(looks, look => Array.Exists(look.Silos, silo => silo.MayUse(here.Name))) is { } found)
         {
-            return null;
+            Refuse(here, found.Silos.Select(silo => silo.FindObstacle(here.Name, grains)));
+            return found.Keyspace;
         }
 
-        Refuse(here, found[at].Select(silo => silo.FindObstacle(here.Name, grains)));
-        return others[at];
+        // The settings are beside the leases, and no restore copies them. With them, the other keyspaces do not matter.
+        if (Array.Find(looks, static look => look.Failure is not null) is { Failure: { } failure } failed
+            && !await here.HasSettingsAsync(cancellationToken).ConfigureAwait(false))
+        {
+            var reason = (failure as MultiDcRejectedException)?.Reason ?? RejectionReason.Unavailable;
+            throw new BackupException(
+                BackupProblem.ErrorOf(reason),
+                $"silos of {Shown.Quoted(here.Application)} may be running, because keyspace {Shown.Quoted(failed.Keyspace.Name)} could "
+                    + $"have their leases and cannot be read: {failure.Message}",
+                failure);
+        }
+
+        return null;
     }
 
-    // The restore of one keyspace must not depend on all others. Where no read succeeds, no lease is renewed either.
-    private async Task<ApplicationSilo[]> TryReadSilosAsync(ApplicationKeyspace other, CancellationToken cancellationToken)
+    private static async Task<Look> LookAsync(ApplicationKeyspace other, CancellationToken cancellationToken)
     {
         try
         {
-            return await other.ReadSilosAsync(cancellationToken).ConfigureAwait(false);
+            return new(other, await other.ReadSilosAsync(cancellationToken).ConfigureAwait(false), null);
         }
         catch (MultiDcException failure)
         {
-            work.Progress.Notice(
-                $"Could not look for silos of {Shown.Quoted(other.Application)} in keyspace {Shown.Quoted(other.Name)}: {failure.Message}");
-            return [];
+            var wasDropped = failure is MultiDcRejectedException { Reason: RejectionReason.UnknownKeyspace };
+            return new(other, [], wasDropped ? null : failure);
         }
     }
+
+    private sealed record Look(ApplicationKeyspace Keyspace, ApplicationSilo[] Silos, MultiDcException? Failure);
 
     private readonly record struct Place(string Keyspace, string Application);
 }

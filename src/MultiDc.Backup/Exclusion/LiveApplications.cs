@@ -8,8 +8,10 @@ namespace MultiDc.Backup.Exclusion;
 /// <summary>Finds the Orleans applications that may have grains in a live keyspace. They can be newer than the backup.</summary>
 internal static class LiveApplications
 {
-    // After so many keys with one first part, it is cheaper to ask whether that is a running application.
+    // After so many keys with one first part, it is cheaper to look only where grains would be.
     private const int MaxKeysOfPrefix = 5000;
+
+    private static readonly string[] Areas = ["state", "reminders", "streams"];
 
     /// <exception cref="BackupException">The keyspace does not answer.</exception>
     public static async Task<HashSet<string>> FindAsync(SystemWork work, KeyspaceDescriptor keyspace, CancellationToken cancellationToken)
@@ -24,6 +26,11 @@ internal static class LiveApplications
         }
 
         return found;
+
+        ValueTask<bool> HasGrainsAsync(string name) => Areas.ToAsyncEnumerable()
+            .SelectMany(area =>
+                work.Client.ScanWithoutValuesAsync(keyspace.Name, KeyInterval.OfPrefix($"{name}/{area}/"), cancellationToken))
+            .AnyAsync(static entry => entry.Key.Span.Contains((byte)'{'), cancellationToken);
 
         // True if it has stopped to skip a prefix.
         async Task<bool> ScanAsync()
@@ -42,7 +49,8 @@ internal static class LiveApplications
 
                     count = first == prefix ? count + 1 : 1;
                     prefix = first;
-                    if ((area is "state" or "reminders" or "streams" && rest.Contains('{')) || count == MaxKeysOfPrefix)
+                    if ((Areas.Contains(area) && rest.Contains('{'))
+                        || (count == MaxKeysOfPrefix && await HasGrainsAsync(first).ConfigureAwait(false)))
                     {
                         found.Add(first);
                     }

@@ -66,10 +66,15 @@ internal sealed class StoredPlaces(IServiceProvider services)
 
         if (grain.IsAssignableTo(typeof(IRemindable)) && services.GetService<IReminderTable>() is MultiDcReminderTable)
         {
-            // Reminders may have a keyspace of their own, but leases and switches are beside the default storage.
             var reminders = services.OptionsOf<MultiDcReminderTableOptions>(Options.DefaultName);
+            yield return reminders;
+
+            // Other clusters look for rivals beside the default storage, where the leases and switches are.
             var storage = FindStorage(ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME);
-            yield return storage is not null && ApplicationOf(storage) == ApplicationOf(reminders) ? storage : reminders;
+            if (storage is not null && ApplicationOf(storage) == ApplicationOf(reminders))
+            {
+                yield return storage;
+            }
         }
     }
 

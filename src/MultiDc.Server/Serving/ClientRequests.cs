@@ -476,6 +476,8 @@ internal sealed class ClientRequests(
     public ReadRejected? RefusalByRestore(ReadOnlySpan<byte> keyOrPrefix) =>
         RestoreGate.FindRefusal(policies.FindGroup(address.Shard.Keyspace), keyOrPrefix);
 
+    public ReadRejected? RefusalByRestore(ScanRequest scan) => RestoreGate.FindRefusal(policies.FindGroup(address.Shard.Keyspace), scan);
+
     public ReadRejected? RefusalOfKey(ReadOnlySpan<byte> key) => RefusalByRestore(key) ?? DescribeOtherShard(key);
 
     // A client that looks for a key in the wrong shard must not be told that the key is absent.
@@ -519,7 +521,8 @@ internal sealed class ClientRequests(
     // Replacing a value by a smaller one would also make room, but that is known only when it is applied.
     private static bool MayGrow(WriteOperation operation) => operation switch
     {
-        PutOperation or CompareAndSetOperation or AddOperation or AppendOperation or MaxOperation => true,
+        PutOperation put => !RunningSiloRecords.Contains(put),
+        CompareAndSetOperation or AddOperation or AppendOperation or MaxOperation => true,
         BatchOperation batch => batch.Then.Concat(batch.Else).Any(MayGrow),
         _ => false,
     };

@@ -261,7 +261,7 @@ internal sealed class ReplicaGrain(
     {
         if (request.Split is not Splits.SplitRequest step)
         {
-            if (requests.RefusalByRestore(request.Prefix.Span) is { } refusal)
+            if (requests.RefusalByRestore(request) is { } refusal)
             {
                 return Task.FromResult(new ScanReply([], false, refusal));
             }

@@ -97,6 +97,11 @@ internal sealed class Coordinator(TransactionSetup setup, Resolver resolver, Key
                 return NotLeading;
             }
 
+            if (setup.RefusalByRestore(command) is { } closed)
+            {
+                return closed;
+            }
+
             if (pump.Split.Pause is { } splitting)
             {
                 progress.NotePause();
@@ -178,7 +183,9 @@ internal sealed class Coordinator(TransactionSetup setup, Resolver resolver, Key
                 progress.NoteVotes(plan.Participants.Zip(votes), patience);
             }
 
-            deciding = plan.Decide(attempt, votes) is { } decide ? Propose(command, decide, limit, trace) : null;
+            // No intent makes a restore wait for the decider's own keys.
+            var isOpen = setup.RefusalByRestore(command) is null;
+            deciding = isOpen && plan.Decide(attempt, votes) is { } decide ? Propose(command, decide, limit, trace) : null;
         }
         finally
         {

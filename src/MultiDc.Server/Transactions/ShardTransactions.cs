@@ -224,6 +224,11 @@ internal sealed class ShardTransactions
     {
         while (true)
         {
+            if (setup.RefusalByRestore(command) is { } closed)
+            {
+                return closed;
+            }
+
             if (IsPaused(command.Operation))
             {
                 await limit.WaitAsync(pump.Pause.Ended, pump.Pause.Left < limit.LeftToWait ? pump.Pause.Left : limit.LeftToWait);

@@ -1,3 +1,4 @@
+using MultiDc.Grains;
 using MultiDc.Server.Basics;
 using MultiDc.Server.Pump;
 using MultiDc.Server.StateMachine;
@@ -24,6 +25,10 @@ internal sealed record TransactionSetup(
 
     /// <summary>Hears of each request that must wait. The simulator checks that its runs reach all kinds.</summary>
     public Action<WaitingRequest>? OnWait { get; init; }
+
+    /// <summary>Ask after each wait, because a restore may have closed the keyspace since the write was admitted.</summary>
+    public Rejected? RefusalByRestore(WriteCommand command) =>
+        command.Operation is TransactionStep ? null : RestoreGate.FindRefusal(Calls.Keyspace, command.Operation.Content);
 }
 
 /// <summary>The kinds of requests that wait for transactions.</summary>

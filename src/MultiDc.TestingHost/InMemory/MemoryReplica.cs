@@ -46,7 +46,7 @@ internal sealed class MemoryReplica(MemorySystem system, ReplicaAddress address)
 
     public Task<ScanReply> ScanAsync(ScanRequest request)
     {
-        if (RestoreGate.FindRefusal(Keyspace, request.Prefix.Span) is { } closed)
+        if (RestoreGate.FindRefusal(Keyspace, request) is { } closed)
         {
             return Task.FromResult(new ScanReply([], false, closed));
         }

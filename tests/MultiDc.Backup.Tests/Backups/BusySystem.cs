@@ -133,6 +133,11 @@ internal sealed class BusySystem : FaultyClient, IMultiDcClient
     Task<RingSnapshot?> IMultiDcClient.GetRingAsync(CancellationToken cancellationToken) => Task.FromResult<RingSnapshot?>(
         new(new(RingVersion), [.. Datacenters.Select(datacenter => new RingMember("a", datacenter, 1) { Protocol = Protocol })], []));
 
+    // The version that it reports is made up.
+    Task<WriteResult> IMultiDcClient.AlterKeyspaceAsync(string keyspace, KeyspaceChange change, CancellationToken cancellationToken) =>
+        AlterKeyspaceAsync(
+            keyspace, change.SeenRing == RingVersion ? change with { SeenRing = system.Ring.Version.Value } : change, cancellationToken);
+
     Task<ReadResult> IMultiDcClient.GetAsync(
         string keyspace, ReadOnlyMemory<byte> key, ReadLevel level, TimeSpan? timeout, CancellationToken cancellationToken)
     {

@@ -180,6 +180,91 @@ public sealed class ClosedKeyspaceTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task A_request_to_close_that_arrives_after_the_restore_changes_nothing()
+    {
+        using var store = new InMemoryMultiDc();
+        List<KeyspaceChange> changes = [];
+        using var own = new TestBackups(new RecordingClient(store.Client, changes));
+        await store.Client.Keyspace("default").PutAsync("key", "saved");
+        await own.CreateAsync();
+        await own.RestoreAsync(Overwrite);
+
+        await store.Client.AlterKeyspaceAsync("default", changes.First(static one => one is { Restore: not null, EndsRestore: false }));
+
+        Assert.Equal("saved", await store.Client.Keyspace("default").WithTimeout(Short).GetStringAsync("key"));
+    }
+
+    [Fact]
+    public async Task A_keyspace_with_a_lease_is_not_replaced_to_raise_its_revisions()
+    {
+        for (var i = 0; i < 20; i++)
+        {
+            system.Put("carts", "key", "saved");
+        }
+
+        await backups.CreateAsync();
+        system.Put("orders", "leader", "me", system.Grant("orders", "leader", TimeSpan.FromHours(1)));
+
+        var refusal = await FailsAsync(
+            BackupError.Rejected, backups.RestoreAsync(new() { Overwrite = true, Keyspaces = ["carts"], NewName = "orders" }));
+
+        Assert.Contains("running processes", refusal.Message);
+        Assert.Equal("me", await system.Keyspace("orders").GetStringAsync("leader"));
+    }
+
+    [Theory]
+    [InlineData(RejectionReason.Unavailable, "shop/state/{cart/ada}/cart", false, true)]
+    [InlineData(RejectionReason.AccessDenied, "shop/state/{cart/ada}/cart", false, true)]
+    [InlineData(RejectionReason.AccessDenied, "shop/state/{cart/ada}/cart", true, false)]
+    [InlineData(RejectionReason.AccessDenied, "shop/ordinary/key", false, false)]
+    public async Task Grains_are_not_restored_while_their_silos_could_be_in_an_unreadable_keyspace(
+        RejectionReason reason, string key, bool hasSettings, bool isRefused)
+    {
+        using var store = new InMemoryMultiDc();
+        var faults = new ClientFaults();
+        using var own = new TestBackups(new TestingHost.InMemory.FaultyClient(store.RealClient, faults));
+        var keyspace = store.Client.Keyspace("default");
+        await keyspace.PutAsync(key, "1:{}");
+        await own.CreateAsync();
+        await keyspace.PutAsync(key, "1:{\"later\":1}");
+        await (hasSettings ? keyspace.PutAsync("shop/global/{shop}/settings", "1:{}") : Task.CompletedTask);
+        await store.Client.CreateKeyspaceAsync("other", 1);
+        faults.OnRead = (name, _) => name == "other" ? reason : null;
+
+        var failure = await Record.ExceptionAsync(() => own.RestoreAsync(new() { Overwrite = true, RequestTimeout = Short }));
+
+        Assert.Matches(isRefused ? "may be running.*'other'" : "^$", failure?.Message ?? "");
+        Assert.Equal(isRefused, await keyspace.GetStringAsync(key) != "1:{}");
+    }
+
+    [Theory]
+    [InlineData("shop/owners/{cart/ada}", "1:{}", true)]
+    [InlineData("shop/clusters/{eu}/table", "1:{}", true)]
+    [InlineData("shop/clusters/{eu}/alive/a", "1:7", true)]
+    [InlineData("shop/directory/eu/cart/ada", "1:{}", true)]
+    [InlineData("fleet/owners/{42}/name", "1:{}", false)]
+    [InlineData("ops/clusters/{eu}/config", "1:{}", false)]
+    [InlineData("fleet/owners/{42}", "ada", false)]
+    [InlineData("files/directory/a/b/c", "text", false)]
+    public void Only_the_records_of_silos_are_written_during_a_restore(string key, string value, bool isServed)
+    {
+        var closed = new KeyspaceDescriptor("orders", 1, [new("dc1")]) { Restore = "7" };
+        WriteOperation[] writes = [Do.Put(key, value), BatchOperation.Of(null, [Do.Put(key, value)])];
+
+        Assert.All(writes, write => Assert.Equal(isServed, RestoreGate.FindRefusal(closed, write) is null));
+    }
+
+    [Fact]
+    public void A_backup_can_end_its_pause_during_a_restore_but_not_begin_one()
+    {
+        var closed = new KeyspaceDescriptor("orders", 1, [new("dc1")]) { Restore = "7" };
+        var scan = new ScanRequest(default, null, 1, Short);
+
+        Assert.Null(RestoreGate.FindRefusal(closed, scan with { Cut = CutStep.Resume }));
+        Assert.NotNull(RestoreGate.FindRefusal(closed, scan with { Cut = CutStep.Pause }));
+    }
+
+    [Fact]
     [Trait("Check", "true")]
     public void The_ring_keeps_the_restore_in_an_optional_member()
     {
@@ -211,5 +296,17 @@ public sealed class ClosedKeyspaceTests : IAsyncLifetime, IDisposable
         {
             Assert.Equal(RejectionReason.NotReady, (await Assert.ThrowsAnyAsync<MultiDcRejectedException>(() => request)).Reason);
         }
+    }
+
+    private sealed class RecordingClient(IMultiDcClient inner, List<KeyspaceChange> changes) : DelegatingMultiDcClient(inner)
+    {
+        public override Task<WriteResult> AlterKeyspaceAsync(
+            string keyspace, KeyspaceChange change, CancellationToken cancellationToken = default)
+        {
+            changes.Add(change);
+            return Inner.AlterKeyspaceAsync(keyspace, change, cancellationToken);
+        }
+
+        protected override IMultiDcClient Wrap(IMultiDcClient inner) => new RecordingClient(inner, changes);
     }
 }

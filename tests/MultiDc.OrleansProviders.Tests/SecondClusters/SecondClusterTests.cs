@@ -162,6 +162,35 @@ public sealed class SecondClusterTests : ProviderTests
     }
 
     [Fact]
+    public async Task A_full_shard_takes_the_record_of_a_silo()
+    {
+        using var store = new InMemoryMultiDc();
+        var keyspace = store.Client.Keyspace("default");
+        await keyspace.PutAsync("data", "more than a byte");
+        await store.Client.AlterKeyspaceAsync("default", new() { MaxShardBytes = 1 });
+        var key = new Shared.ApplicationKeys("shop").RunningSilo(Guid.NewGuid());
+
+        await keyspace.BatchAsync([Do.Put(key, "1:{}", RunningSilo.TimeToLive)]);
+
+        var refusal = await Assert.ThrowsAnyAsync<MultiDcRejectedException>(() => keyspace.PutAsync(key, "1:{}"));
+        Assert.Equal(RejectionReason.QuotaExceeded, refusal.Reason);
+    }
+
+    [Fact]
+    public void A_class_with_reminders_is_reported_for_their_keyspace()
+    {
+        var services = Silo(
+            static silo =>
+            {
+                GlobalGrains.World.KeepClasses(silo, typeof(GlobalGrains.TallyGrain));
+                silo.AddMultiDcGrainStorageAsDefault().UseMultiDcReminderService(static options => options.Keyspace = "alarms");
+            },
+            "MultiDc:Application=shop");
+
+        Assert.Equal(["tally"], new StoredPlaces(services).FindTypesByKeyspace(except: [])["alarms"]);
+    }
+
+    [Fact]
     public async Task Marked_classes_run_in_several_clusters()
     {
         await using var east = await StartAsync("east", Mark);

@@ -30,6 +30,7 @@ public sealed class WriteRouteTests : IDisposable
     };
 
     private readonly PumpGroup group = new();
+    private readonly NoOtherShards calls = new();
     private readonly ShardTransactions leader;
     private readonly SessionId session;
 
@@ -82,6 +83,22 @@ public sealed class WriteRouteTests : IDisposable
         Assert.IsType<Unknown>((await opening).Outcome);
     }
 
+    [Theory]
+    [InlineData("put free")]
+    [InlineData("several shards free")]
+    public async Task A_write_that_has_waited_is_refused_if_a_restore_has_closed_the_keyspace_meanwhile(string write)
+    {
+        calls.Keyspace = new("orders", 1, [new("dc1")]) { HasTransactions = true };
+        group.Leader.Pump!.Pause.Begin();
+        var writing = leader.WriteAsync(CommandOf(write, 2), isAlone: true, TimeSpan.FromHours(1));
+        Assert.False(writing.IsCompleted);
+
+        calls.Keyspace = calls.Keyspace with { Restore = "7" };
+        group.Leader.Time.Advance(Cut.MaxPause);
+
+        Assert.Contains("is being restored", Assert.IsType<Rejected>(await writing.WaitAsync(TimeSpan.FromSeconds(20))).Detail);
+    }
+
     public void Dispose() => group.Dispose();
 
     private static BatchOperation Batch(string key) => BatchOperation.Of(null, [Do.Put(key, "1")]);
@@ -89,11 +106,11 @@ public sealed class WriteRouteTests : IDisposable
     private WriteCommand CommandOf(string write, ulong sequence) => new(session, new(sequence), Operations[write]);
 
     private ShardTransactions TransactionsOf(Replica replica) =>
-        new(new(0, replica.Pump!, new NoOtherShards(), new(1 << 20), replica.Time, static () => 0, group.Metrics));
+        new(new(0, replica.Pump!, calls, new(1 << 20), replica.Time, static () => 0, group.Metrics));
 
     private sealed class NoOtherShards : ITransactionCalls
     {
-        public KeyspaceDescriptor? Keyspace => null;
+        public KeyspaceDescriptor? Keyspace { get; set; }
 
         public Task<WriteResult> WriteAsync(int shard, TransactionStep step, TimeSpan timeout) =>
             Task.FromResult<WriteResult>(new Unknown("no answer"));

@@ -18,6 +18,10 @@ internal static class RestoreGate
     public static ReadRejected? FindRefusal(KeyspaceDescriptor? keyspace, ReadOnlySpan<byte> key) =>
         DescribeRefusal(keyspace) is { } why && !StaysOpen(keyspace!, key) ? new(RejectionReason.NotReady, why) : null;
 
+    /// <summary>A backup may still end its pause, which would delay the restore.</summary>
+    public static ReadRejected? FindRefusal(KeyspaceDescriptor? keyspace, ScanRequest scan) =>
+        scan.Cut == CutStep.Resume ? null : FindRefusal(keyspace, scan.Prefix.Span);
+
     public static Rejected? FindRefusal(KeyspaceDescriptor? keyspace, WriteOperation operation) =>
         DescribeRefusal(keyspace) is { } why && !StaysOpen(keyspace!, operation) ? new(RejectionReason.NotReady, why) : null;
 
@@ -47,9 +51,17 @@ internal static class RestoreGate
     private static bool StaysOpen(KeyspaceDescriptor keyspace, WriteOperation operation) => operation switch
     {
         GrantLeaseOperation or KeepAliveOperation or RevokeLeaseOperation => true,
-        BatchOperation batch => batch.Keys.All(key => StaysOpen(keyspace, key.Span)),
+        BatchOperation batch => batch.Keys.All(key => StaysOpen(keyspace, key.Span))
+            && batch.Then.Concat(batch.Else).All(step => StaysOpen(keyspace, step)),
+        PutOperation put => StaysOpen(keyspace, put.Key.Span, put.Value.Span),
+        CompareAndSetOperation set => StaysOpen(keyspace, set.Key.Span, set.Value.Span),
+        AddOperation or AppendOperation or MaxOperation => StaysOpen(keyspace, operation.Key.Span, []),
         _ => StaysOpen(keyspace, operation.Key.Span),
     };
+
+    // As in the restore, the value's header tells the records of silos from ordinary keys with the same shape.
+    private static bool StaysOpen(KeyspaceDescriptor keyspace, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
+        StaysOpen(keyspace, key) && (value.StartsWith("1:"u8) || LockKeys.IsKey(key) || keyspace.Purpose == KeyspacePurpose.Consul);
 
     // The shapes are stored formats of the Orleans providers and of the Consul API.
     private static bool StaysOpen(KeyspaceDescriptor keyspace, ReadOnlySpan<byte> key)
@@ -64,10 +76,13 @@ internal static class RestoreGate
             return key.StartsWith("session/"u8);
         }
 
-        return Encoding.UTF8.GetString(key).Split('/') switch
+        var text = Encoding.UTF8.GetString(key);
+        return text.Split('/') switch
         {
             [var application, "global" or "running", var tag, ..] => tag == $"{{{application}}}",
-            [_, "clusters" or "owners", ['{', ..], ..] or [_, "directory", _, _, _] => true,
+            [_, "clusters", ['{', .., '}'], .. var rest] => rest is ["" or "table"] or ["alive", _],
+            [_, "owners", ['{', ..], ..] => !text.AsSpan(..^1).Contains('}'),
+            [_, "directory", _, _, _] => true,
             _ => false,
         };
     }

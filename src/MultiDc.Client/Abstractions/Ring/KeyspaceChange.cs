@@ -58,9 +58,16 @@ public sealed record KeyspaceChange
     [Id(11)]
     internal string? Restore { get; init; }
 
+    /// <summary>
+    /// The only version of the ring in which <see cref="Restore"/> may close the keyspace. A delayed request could otherwise close it
+    /// again after that restore has ended.
+    /// </summary>
+    [Id(12)]
+    internal ulong? SeenRing { get; init; }
+
     /// <summary>True if it changes nothing but <see cref="KeyspaceDescriptor.IsRestoring"/>.</summary>
-    internal bool IsOnlyOfRestore =>
-        (EndsRestore || Restore is not null) && this == new KeyspaceChange { EndsRestore = EndsRestore, Restore = Restore };
+    internal bool IsOnlyOfRestore => (EndsRestore || Restore is not null)
+        && this == new KeyspaceChange { EndsRestore = EndsRestore, Restore = Restore, SeenRing = SeenRing };
 
     /// <summary>The keyspace with the change.</summary>
     public KeyspaceDescriptor ApplyTo(KeyspaceDescriptor keyspace) => (keyspace ?? throw new ArgumentNullException(nameof(keyspace))) with

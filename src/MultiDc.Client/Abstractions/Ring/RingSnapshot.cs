@@ -167,6 +167,11 @@ public sealed partial record RingSnapshot(
         }
 
         var changed = change.ApplyTo(present);
+        if (change.SeenRing is { } seen && seen != Version.Value && changed.Restore != present.Restore)
+        {
+            throw new ArgumentException("the ring has changed since the restore read it");
+        }
+
         return (changed.DescribeProblem() ?? changed.DescribeLeadersThatLeave()) is { } problem ? throw new ArgumentException(problem) : With(present, changed);
     }
 
