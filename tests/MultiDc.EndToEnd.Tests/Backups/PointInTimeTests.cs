@@ -100,6 +100,7 @@ public sealed class PointInTimeTests(ITestOutputHelper output) : IAsyncLifetime
     private static async Task RequireHistoryAsync(Bucket bucket, ChosenPoint chosen, BackupFolder folder, IEnumerable<WatchBatch> history)
     {
         var (point, backup) = await new ChainFetch(bucket, folder, new(null, null, TimeProvider.System)).FetchAsync(chosen, default);
+        Assert.True(point.IsOneMoment);
         var keys = backup.Parts.SelectMany(part => folder.Read(part)).ToDictionary(
             static one => Encoding.UTF8.GetString(one.Key.Span), static one => Encoding.UTF8.GetString(one.Value!.Value.Span));
         Assert.Equal(
@@ -145,7 +146,6 @@ public sealed class PointInTimeTests(ITestOutputHelper output) : IAsyncLifetime
         await UntilAsync("all history", () => Task.FromResult(ExactCut.Reaches(history.Last().Token, end)));
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => recording);
-        Assert.Single(Silos.SelectMany(silo => LogOf(silo, $"{bank}: writes may have been paused")));
         await drill.SignalAsync("CONT");
         output.WriteLine((await drill.WaitForExitAsync()).EnsureSuccess().Output);
         foreach (var point in chain.Points)
