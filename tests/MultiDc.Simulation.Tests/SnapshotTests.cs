@@ -24,6 +24,9 @@ public sealed class SnapshotTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public void A_state_that_a_follower_passes_within_one_batch_has_existed() => Assert.Null(SnapshotRun.Go(20270108001995).Violation);
+
+    [Fact]
     public void A_seed_gives_the_same_run_twice() => Assert.All(
         [1UL, 2UL, 7UL], static seed => Assert.Equal(SnapshotRun.Go(seed).Digest, SnapshotRun.Go(seed, TextWriter.Null).Digest));
 

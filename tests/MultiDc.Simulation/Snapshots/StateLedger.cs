@@ -12,19 +12,28 @@ internal sealed class StateLedger(SplitWorld world)
     private readonly ulong[] newest = new ulong[world.ShardCount];
 
     // A shard takes a step when the first of its replicas applies an entry.
-    private readonly List<(int Shard, StateTable State)> steps = [];
+    private readonly List<(int Shard, StateTable State, int Instant)> steps = [];
 
-    /// <summary>The number of steps so far, which identifies the current instant.</summary>
-    public int Now => steps.Count;
+    /// <summary>Identifies the current instant.</summary>
+    public int Now { get; private set; }
 
     public void Note(int shard, StateTable state)
     {
         var frozen = state.Freeze();
-        states.TryAdd((shard, state.Applied), frozen);
+        if (!states.TryAdd((shard, state.Applied), frozen))
+        {
+            return;
+        }
+
         if (state.Applied > newest[shard])
         {
             newest[shard] = state.Applied;
-            steps.Add((shard, frozen));
+            steps.Add((shard, frozen, Now++));
+        }
+        else if (steps.FindIndex(step => step.Shard == shard && step.State.Applied > state.Applied) is >= 0 and var at)
+        {
+            // The first replica has applied several entries at once, so the shard passed this state at that instant.
+            steps.Insert(at, (shard, frozen, steps[at].Instant));
         }
     }
 
@@ -53,11 +62,11 @@ internal sealed class StateLedger(SplitWorld world)
 
     private bool ExistedTogether(Dictionary<int, string> wanted, string prefix, int begunAt)
     {
-        var before = steps.Take(begunAt).ToList();
+        var before = steps.FindAll(step => step.Instant < begunAt);
         var differing = wanted.Keys
             .Where(shard => Describe(before.FindLast(step => step.Shard == shard).State, prefix) != wanted[shard])
             .ToHashSet();
-        foreach (var (shard, state) in steps.Skip(begunAt).Where(step => wanted.ContainsKey(step.Shard)))
+        foreach (var (shard, state, _) in steps.Skip(before.Count).Where(step => wanted.ContainsKey(step.Shard)))
         {
             if (differing.Count == 0)
             {

@@ -1,9 +1,10 @@
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 
 namespace MultiDc.Upgrade.Tests.Frozen;
 
 /// <summary>Today's build on the stores and backups that each release has written. tests/README.md describes the sets.</summary>
-public sealed class FrozenDataTests
+public sealed partial class FrozenDataTests
 {
     private static readonly string Sets = Repository.PathOf("tests", "MultiDc.Upgrade.Tests", "Frozen");
     private static readonly string[] Releases =
@@ -104,7 +105,8 @@ public sealed class FrozenDataTests
         await target.RunAsync(["backup", "restore", backup, .. key]);
         var expected = await File.ReadAllLinesAsync($"{backup}.keys");
         Assert.NotEmpty(expected);
-        RequireLines(Restorable(expected), Restorable(await target.ListKeysAsync(KeyspacesOf(expected))));
+        var restored = await target.ListKeysAsync(KeyspacesOf(expected));
+        RequireLines(Restorable([.. expected.Where(static line => !OfProcess().IsMatch(line))]), Restorable(restored));
         if (Read($"{backup}.facts") is [_, ..] registers)
         {
             RequireLines(registers, await target.ReadFactsAsync(registers));
@@ -113,10 +115,18 @@ public sealed class FrozenDataTests
         // A restore gives new revisions. It leaves out the keys whose time to live has passed, which depends on today's date.
         static string[] Restorable(string[] keys) =>
         [
-            .. keys.Select(static line => line.Split('\t')).Where(static columns => columns[3] == "stays")
-                .Select(static columns => string.Join('\t', columns[..3])),
+            .. keys.Select(static line => line.Split('\t')).Where(static columns => columns[3] == "stays").Select(Describe),
         ];
+
+        // A Consul key comes back without the session that held it, so only its length stays the same.
+        static string Describe(string[] columns) => columns[0] == "consul" && columns[1].StartsWith("kv/locks/", StringComparison.Ordinal)
+            ? $"{columns[0]}\t{columns[1]}\t{columns[2].Split(' ')[0]}"
+            : string.Join('\t', columns[..3]);
     }
+
+    // No restore brings back membership, claims, the records of running silos, or Consul's sessions and locks.
+    [GeneratedRegex(@"^consul\t(lock|session)/|^[^\t]+\t[^/\t]+/(clusters|owners|ticks|directory|global/[^/]+/(status|settings))[/\t]")]
+    private static partial Regex OfProcess();
 
     private static async Task RequireKeysAsync(FrozenSystem system, string[] expected)
     {
