@@ -108,7 +108,11 @@ public sealed class ConfigurationTests : IDisposable
             host.Services.AddSingleton(client);
             host.AddMultiDcConfiguration();
         });
-        Assert.Equal(("new", null), (process.Get<IConfiguration>()["A"], process.Get<IConfiguration>()["Z"]));
+        var settings = process.Get<IConfiguration>();
+
+        // A is read twice, because the reload may come between two reads.
+        Assert.NotEqual(("old", null, "old"), (settings["A"], settings["Z"], settings["A"]));
+        await Eventually.HoldsAsync(() => settings["A"] == "new" && settings["Z"] is null);
 
         async IAsyncEnumerable<KeyValueEntry> InterruptAsync(IAsyncEnumerable<KeyValueEntry> entries)
         {
@@ -234,8 +238,7 @@ public sealed class ConfigurationTests : IDisposable
         await SetAsync("Old=1");
         using var settings = (ConfigurationRoot)new ConfigurationBuilder().AddMultiDc(client, static o => o.Application = "shop").Build();
 
-        // A reload scans twice.
-        Assert.Equal(2, await scansOfChanges.Task.WaitAsync(Eventually.Patience));
+        Assert.Equal(1, await scansOfChanges.Task.WaitAsync(Eventually.Patience));
         Assert.Equal(("19", null), (settings["A"], settings["Old"]));
 
         async IAsyncEnumerable<WatchBatch> ChangeAsync(IAsyncEnumerable<WatchBatch> batches)

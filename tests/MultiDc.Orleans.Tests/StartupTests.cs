@@ -143,7 +143,7 @@ public sealed class StartupTests(SharedSystem system)
             await silo.StopAsync();
         }
 
-        Assert.Equal(["reminders", "ticks"], await AreasAsync("bell-reminders", "bell/"));
+        Assert.Equal(["keytypes", "reminders", "ticks"], await AreasAsync("bell-reminders", "bell/"));
         Assert.DoesNotContain("reminders", await AreasAsync("bell", "bell/"));
         Assert.Contains("ReminderKeyspace to 'bell-reminders'", await RefusalAsync("bell", null));
         Assert.Contains("ReminderKeyspace to 'bell-reminders'", await RefusalAsync("bell", null, $"{Separate}2"));

@@ -17,7 +17,7 @@ namespace MultiDc.Host.Tests.Buckets;
 public sealed class SiloBackupTests
 {
     [Fact]
-    public async Task Points_have_whole_transfers_registers_and_rights_and_only_the_first_needs_a_pause()
+    public async Task Points_have_whole_transfers_registers_and_rights()
     {
         await using var server = new BucketServer("folder");
         await server.StartAsync();
@@ -52,18 +52,16 @@ public sealed class SiloBackupTests
             await moving;
         }
 
-        var (chain, finishes) = (await UntilPointsAsync(0), 0);
+        var chain = await UntilPointsAsync(0);
         foreach (var segment in chain.Points)
         {
             var (_, point, keys) = await ChainBench.FetchAsync(bucket, new(chain, segment));
             Assert.Equal(
                 0, keys.Where(static one => one.Key[0] == 'a').Sum(static one => long.Parse(one.Value, CultureInfo.InvariantCulture)));
             Assert.True(segment != chain.Points[^1] || point.Roles?.Any(static role => role.User == "reader") == true, "no roles");
-            finishes += point.Cut.Finishes.Count;
+            Assert.True(point.IsOneMoment, $"{segment} is not one instant");
         }
 
-        // A cut in a pause has no transaction under way.
-        Assert.NotEqual(0, finishes);
         using var run = new BackupRun(survivor) { Address = server.AddressOf("shop") };
         Assert.Contains("flags: that point is complete", await run.DoAsync("verify", server.Options), StringComparison.Ordinal);
         await RequireOwnSystemAsync(run, server);

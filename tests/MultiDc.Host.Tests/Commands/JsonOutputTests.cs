@@ -113,7 +113,7 @@ public sealed class JsonOutputTests
             """
             {"shard":"default/3","revision":8,"events":[],"token":"w1:default:8:3=120:e03e2bc7"}
             {"shard":"default/3","revision":9,"events":[{"change":"put","key":"k é","value":"va\"lue","createRevision":3,"modifyRevision":9,"version":2,"previousRevision":3},{"change":"delete","key":"l","previousRevision":4},{"change":"put","key":"m","value":"va\"lue","createRevision":3,"modifyRevision":9,"version":2}],"token":"w1:default:8:3=120:e03e2bc7"}
-            {"outcome":"compacted","shard":"default/3","asked":9,"oldest":12,"detail":"shard default/3: changes after revision 9 were asked for, and only those after 12 are remembered; read the state again and watch from there"}
+            {"outcome":"compacted","shard":"default/3","asked":9,"oldest":12,"detail":"shard default/3: changes after revision 9 were asked for, and only those after 12 are remembered; read the state again and watch from there (ReadSnapshotAsync with RequireOneInstant = false, or 'multidc scan --for-watch')"}
             """,
             "watch", "--prefix", "");
     }

@@ -96,6 +96,7 @@ public sealed partial class DocumentedCommandTests : IDisposable
             _ when line.Contains(" batch ", StringComparison.Ordinal) => "^then\tapplied at revision ",
             _ when line.Contains(" scan cart/", StringComparison.Ordinal) => "^$",
             _ when line.Contains(" delete --prefix cart/", StringComparison.Ordinal) => "^0 keys deleted\n$",
+            "multidc delete --all --yes" => "^10 keys deleted\n$",
             "multidc services" => "^SERVICE .*\norders +orders +dc1 +127.0.0.1:8080 +passing\n$",
             "multidc services orders --json" => "^{\"name\":\"orders\",",
             _ => "^applied at revision ",

@@ -33,9 +33,10 @@ public sealed class EndToEndTests : IDisposable
             Assert.Equal(3, (await AskAsync("get", "greeting", "--keyspace", "none")).ExitCode);
 
             var rows = folder.File("rows.csv", "id,name\np1,Ann\np2,Bob\np1,Ann again\n");
-            var loaded = await AskAsync("load", rows, "--key", "id");
+            Assert.Equal(65, (await AskAsync("load", rows, "--key", "id")).ExitCode);
+            var loaded = await AskAsync("load", rows, "--key", "id", "--on-bad-line", "skip");
             Assert.Equal(0, loaded.ExitCode);
-            Assert.StartsWith("3 rows loaded in ", loaded.Out, StringComparison.Ordinal);
+            Assert.StartsWith("2 rows loaded, 1 bad line skipped (line 2) in ", loaded.Out, StringComparison.Ordinal);
             Assert.Equal((0, "p1\t{\"id\":\"p1\",\"name\":\"Ann again\"}\np2\t{\"id\":\"p2\",\"name\":\"Bob\"}\n", ""), await AskAsync("scan", "p"));
             Assert.Equal(0, (await AskAsync("delete", "p2")).ExitCode);
             Assert.Equal((0, "greeting\tsalut\np1\t{\"id\":\"p1\",\"name\":\"Ann again\"}\n", ""), await AskAsync("scan"));

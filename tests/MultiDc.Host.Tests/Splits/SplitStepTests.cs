@@ -96,7 +96,8 @@ public sealed class SplitStepTests(SplitStepTests.Undriven system) : IClassFixtu
         Task<KeyspaceSnapshot>? reading = null;
         await DriveAsync("pictured", (step, shard) =>
         {
-            if ((step, shard) == (SplitStep.Retire, 0))
+            // One parent is retired by now. Until then, the parents serve a snapshot by themselves.
+            if ((step, shard) == (SplitStep.Retire, 1))
             {
                 reading = Client.Keyspace("pictured").WithTimeout(Patience).ReadSnapshotAsync("");
             }
