@@ -109,9 +109,8 @@ public sealed class ConfigurationTests : IDisposable
             host.AddMultiDcConfiguration();
         });
         var settings = process.Get<IConfiguration>();
-
-        // A is read twice, because the reload may come between two reads.
-        Assert.NotEqual(("old", null, "old"), (settings["A"], settings["Z"], settings["A"]));
+        Assert.Equal(("old", "old"), (settings["A"], settings["Z"]));
+        await process.Host.StartAsync();
         await Eventually.HoldsAsync(() => settings["A"] == "new" && settings["Z"] is null);
 
         async IAsyncEnumerable<KeyValueEntry> InterruptAsync(IAsyncEnumerable<KeyValueEntry> entries)
