@@ -35,7 +35,7 @@ public sealed partial class DocumentedCommandTests : IDisposable
             ["< logo.png"] = Picture,
         };
 
-        // The sections from this heading on are about shells, and their examples need other programs.
+        // The sections from this heading on need other programs, such as a shell or an Orleans application.
         var page = Repository.Read("docs/reference/multidc.md").Split("\n## Select a system\n")[0];
         var lines = Markdown.Blocks(page, "")
             .SelectMany(static block => block.Split('\n'))
