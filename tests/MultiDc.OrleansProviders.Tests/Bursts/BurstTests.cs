@@ -18,12 +18,19 @@ public sealed class BurstTests(ITestOutputHelper output)
             "MultiDc:Router:MaxConcurrentRequestsPerShard=4", "MultiDc:Router:MaxWaitingRequestsPerShard=2");
         Assert.Equal(150, (await silo.WakeAsync(150)).Successes);
         var (rows, services) = (await ReadRangesAsync(silo, 40), silo.App.Services);
-        var claims = new TickClaims(
-            new(services, new MultiDcReminderTableOptions()), default, "default", static _ => true, TimeProvider.System,
-            services.GetRequiredService<ProviderMetrics>(), silo.App.Log.Logger);
-        var fired = await Task.WhenAll(rows.Concat(rows).Select(row =>
-            claims.TryClaimAsync(row.GrainId, row.ReminderName, new(row.StartAt, row.Period, row.StartAt), silo.App.Address, default)));
-        Assert.Equal(rows.Length, fired.Count(static fires => fires));
+
+        // Two silos compete for each tick. One silo never claims a tick twice at once, which OpenTicks ensures.
+        var fired = await Task.WhenAll(ClaimAllAsync(silo.App.Address), ClaimAllAsync(SiloAddress.New(silo.App.Address.Endpoint, 1)));
+        Assert.All(fired[0].Zip(fired[1]), static claims => Assert.NotEqual(claims.First, claims.Second));
+
+        Task<bool[]> ClaimAllAsync(SiloAddress address)
+        {
+            var claims = new TickClaims(
+                new(services, new MultiDcReminderTableOptions()), default, "default", static _ => true, TimeProvider.System,
+                services.GetRequiredService<ProviderMetrics>(), silo.App.Log.Logger);
+            return Task.WhenAll(rows.Select(row =>
+                claims.TryClaimAsync(row.GrainId, row.ReminderName, new(row.StartAt, row.Period, row.StartAt), address, default)));
+        }
     }
 
     [Theory, Trait("Tier", "long")]
