@@ -38,10 +38,12 @@ public sealed class RenewedCertificateTests : IDisposable
             files.Look();
         }
 
+        // The cluster's own client uses several gateways. If it loses one, Orleans keeps that silo's answers until it connects again.
+        var client = cluster.Silos[0].Services.GetRequiredService<IMultiDcClient>();
         while (time.GetUtcNow() <= end)
         {
             time.Advance(Lifetime / 20);
-            Assert.IsType<Applied>(await cluster.Client.PutAsync("default", "key", "value"));
+            Assert.IsType<Applied>(await client.PutAsync("default", "key", "value"));
         }
 
         Assert.DoesNotContain(cluster.Log.Lines, static line => line.Contains("has expired", StringComparison.Ordinal));
