@@ -102,8 +102,8 @@ internal sealed class ApplicationInspector : IApplicationInspector
             throw DataProblemException.Invalid("'tag' is not the 'tag' of a grain");
         }
 
-        var listed = await states.ListAsync(request.Tag);
         var name = request.State is null ? null : Encoding.UTF8.GetString(GivenBytes.ToKey(request.State));
+        var listed = await states.ListAsync(request.Tag, name);
         var wanted = listed.Find(state => name is null || state.Name == name);
         try
         {

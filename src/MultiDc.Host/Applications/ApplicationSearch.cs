@@ -66,7 +66,7 @@ internal sealed class ApplicationSearch(DataReader reader, CancellationToken sto
                 }
                 catch (MultiDcUnavailableException)
                 {
-                    unsearched.Add(keyspace.Name);
+                    unsearched.Add(keyspace.IsRestoring ? $"{keyspace.Name} (being restored)" : keyspace.Name);
                 }
             }
         }

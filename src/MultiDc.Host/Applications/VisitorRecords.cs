@@ -68,11 +68,13 @@ internal sealed class VisitorRecords(DataReader reader, KeyspaceDescriptor keysp
         return tables;
     }
 
-    /// <summary>A visitor who may read only some grains sees their IDs as they are stored.</summary>
-    public async Task<GrainNames> ReadNamesAsync()
+    public async Task<GrainNames> ReadNamesAsync() => new(await ReadKeyTypesAsync());
+
+    /// <summary>A visitor who may read only some grains or streams sees their IDs as they are stored.</summary>
+    public async Task<GrainKeyTypes> ReadKeyTypesAsync()
     {
         var key = Encoding.UTF8.GetBytes(GrainKeyTypes.KeyOf(application));
-        return new(GrainKeyTypes.Of(reader.MayRead(keyspace.Name, key) ? await reader.GetAsync(keyspace, key, stop) : null));
+        return GrainKeyTypes.Of(reader.MayRead(keyspace.Name, key) ? await reader.GetAsync(keyspace, key, stop) : null);
     }
 
     /// <summary>The tags of the first grains that have a claim.</summary>

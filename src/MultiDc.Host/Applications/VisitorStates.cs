@@ -15,17 +15,19 @@ internal sealed class VisitorStates(DataReader reader, KeyspaceDescriptor keyspa
 {
     private const int MaxStatesOfGrain = 100;
 
-    public async Task<List<ListedState>> ListAsync(string tag)
+    /// <summary>The grain's first states. If it has more, the list also includes the wanted one.</summary>
+    public async Task<List<ListedState>> ListAsync(string tag, string? wanted = null)
     {
         var states = new List<ListedState>();
         await foreach (var entry in new VisitorKeyspace(reader, keyspace).ListAsync($"{keys.AllStates}{tag}/", null, stop))
         {
-            if (StateKey.Parse(keys, entry.Key.Span) is { } key)
+            if (StateKey.Parse(keys, entry.Key.Span) is { } key && (states.Count < MaxStatesOfGrain || key.Name == wanted))
             {
                 states.Add(new(key.Name, entry));
+                wanted = key.Name == wanted ? null : wanted;
             }
 
-            if (states.Count == MaxStatesOfGrain)
+            if (states.Count >= MaxStatesOfGrain && wanted is null)
             {
                 break;
             }

@@ -1,4 +1,5 @@
 using System.Text;
+using MultiDc.Host.Applications;
 using MultiDc.OrleansProviders.Shared;
 using MultiDc.OrleansStreams.Core;
 using MultiDc.OrleansStreams.Operations;
@@ -44,9 +45,8 @@ internal sealed class ConsoleStreams : IStreamCatalog
         try
         {
             var inspector = new StreamInspector(scanner, new(new(application)), reader.Time);
-            var record = await reader.ScanAsync(keyspace, Encoding.UTF8.GetBytes(GrainKeyTypes.KeyOf(application)), null, stop)
-                .FirstOrDefaultAsync(stop);
-            return await read(new(inspector, RowsPerPage) { MaxExamined = ExaminedPerPage, KeyTypes = GrainKeyTypes.Of(record) });
+            var keyTypes = await new VisitorRecords(reader, keyspace, application, stop).ReadKeyTypesAsync();
+            return await read(new(inspector, RowsPerPage) { MaxExamined = ExaminedPerPage, KeyTypes = keyTypes });
         }
         catch (OrleansException unreadable)
         {

@@ -31,7 +31,7 @@ internal sealed record KeyspacePage(IReadOnlyList<KeyspaceView> Keyspaces, int T
 
 /// <summary>A keyspace, with the sums of its shards.</summary>
 internal sealed record KeyspaceView(
-    string Name, int Shards, ServiceState State, string Kind, IReadOnlyList<KeyspacePlace> Places, bool IsChanging,
+    string Name, int Shards, ServiceState State, string Kind, IReadOnlyList<KeyspacePlace> Places, bool IsChanging, bool IsRestoring,
     IReadOnlyList<KeyspaceSetting> Settings, IReadOnlyDictionary<string, int> Leaders, long? Bytes, double WritesPerSecond, ulong Behind)
 {
     public static KeyspaceView Of(KeyspaceDescriptor keyspace, ShardPicture[] shards, BackupStatus[] backups, long copiedBytes)
@@ -42,7 +42,7 @@ internal sealed record KeyspaceView(
             keyspace.HasRegisters ? "registers" : keyspace.Partitioning == Partitioning.Range ? "range" : "hash",
             [.. wanted.Datacenters.Select(one =>
                 new KeyspacePlace(one.Value, wanted.ReplicasIn(one), !wanted.FullDatacenters.Contains(one)))],
-            keyspace.IsChangingReplicas,
+            keyspace.IsChangingReplicas, keyspace.IsRestoring,
             [
                 .. SettingsOf(keyspace, backups).Prepend(new("split", DescribeSplit(keyspace.Split, copiedBytes, all.Bytes)))
                     .Where(static setting => !string.IsNullOrEmpty(setting.Value)),

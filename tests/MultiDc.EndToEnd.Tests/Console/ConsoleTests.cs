@@ -22,6 +22,9 @@ public sealed class ConsoleTests(SharedPlayground shared, ITestOutputHelper outp
     public Task An_outage_has_one_message_and_no_verdict_and_all_datacenters_can_be_restarted() => LookAsync("outage.mjs");
 
     [BrowserFact]
+    public Task A_late_answer_a_restore_and_a_local_copy_give_no_verdict() => LookAsync("old-answers.mjs");
+
+    [BrowserFact]
     public async Task Lists_open_states_and_keep_their_address_position_and_focus()
     {
         var playground = await shared.UseAsync();
@@ -32,6 +35,8 @@ public sealed class ConsoleTests(SharedPlayground shared, ITestOutputHelper outp
             await playground.UntilAsync("the grains are written", async () => await client.PutAsync("default", key, value) is Applied);
         }
 
+        byte[] binary = [.. "bytes"u8, 0xFF, .. "/inner/leaf"u8];
+        await playground.UntilAsync("the key is written", async () => await client.PutAsync("default", binary, binary) is Applied);
         await LookAsync("browsing.mjs");
     }
 

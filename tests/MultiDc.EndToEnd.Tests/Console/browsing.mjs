@@ -88,6 +88,13 @@ await withPage('browsing', '#/applications', async page => {
   await button(keys, '42').waitFor();
   assert.deepEqual([hash(), await button(keys, '41').count()], ['#/data/default/keys/order/', 0]);
 
+  // The way back from a folder whose name is not text.
+  await button(page, 'All keys').click();
+  for (const name of ['bytes\\xFF/', 'inner/']) await button(keys, name).click();
+  await button(keys, 'leaf').waitFor();
+  await button(page.getByRole('group', { name: 'Parent folders' }), 'bytes\\xFF/').click();
+  await button(keys, 'inner/').waitFor();
+
   for (const width of [320, 360]) {
     await page.setViewportSize({ width, height: 700 });
     for (const link of await page.getByRole('navigation').getByRole('link').all()) {

@@ -9,6 +9,7 @@ using MultiDc.Client.Hosting;
 using MultiDc.Client.Locks;
 using MultiDc.Grains;
 using MultiDc.OrleansProviders.GrainStorage;
+using MultiDc.Ring;
 
 namespace MultiDc.Host.Tests.Web;
 
@@ -200,6 +201,73 @@ public sealed class DataBrowserTests(BrowsedCluster shared) : IClassFixture<Brow
 
         object Request(string? text, bool local = false) =>
             new { keyspace = "default", application = "till", tag, state = text is null ? null : new { text }, local };
+    }
+
+    [Fact]
+    public async Task Every_listed_state_of_a_grain_opens()
+    {
+        var keyspace = shared.Client.Keyspace("default");
+        await Task.WhenAll(Enumerable.Range(100, 103).Select(i => keyspace.PutAsync($"diary/state/{{day/one}}/{i}", $"1: {i}")));
+
+        var request = new { keyspace = "default", application = "diary", tag = "{day/one}", state = new { text = "201" } };
+        var answer = await Admin.AskAsync("api/applications/state", request);
+        await keyspace.DeleteRangeAsync(KeyInterval.OfPrefix("diary/"));
+
+        Assert.Equal("201", (string?)answer["state"]?["entry"]!["value"]!["text"]);
+        Assert.Equal("201", TextOf(answer["names"]!.AsArray()[^1]));
+    }
+
+    [Fact]
+    public async Task A_user_who_may_read_only_an_applications_streams_sees_them()
+    {
+        var keyspace = shared.Client.Keyspace("default");
+        await Task.WhenAll(Commands.StoredStreams.Create("", "a").Select(one => keyspace.PutAsync($"air-{one.Key}", one.Value)));
+        using var reader = await shared.AddReaderAsync("pilot", "default", "air-post/streams/");
+
+        var page = await reader.AskAsync("api/data/streams", new { keyspace = "default", application = "air-post" });
+
+        Assert.NotEmpty(page["streams"]!.AsArray());
+    }
+
+    [Fact]
+    public async Task A_keyspace_that_is_being_restored_is_not_mistaken_for_one_without_a_majority()
+    {
+        var text = new { text = "wages/" };
+        var request = new { keyspace = "payroll", application = "wages", tag = "{clerk/ann}", prefix = text, key = text };
+        await AlterAsync(new() { Restore = "7" });
+        try
+        {
+            await ConsoleVisitor.UntilAsync(
+                async () => (await Admin.GetAsync("api/keyspaces"))["keyspaces"]!.AsArray(),
+                static all => all.Any(static one => $"{one!["name"]} {one["isRestoring"]}" == "payroll true"));
+            await ConsoleVisitor.UntilAsync(
+                async () => (await Admin.AskAsync("api/applications", new { }))["unsearched"]!.ToJsonString(),
+                static unsearched => unsearched == """["payroll (being restored)"]""");
+            string[] routes =
+            [
+                "data/keys", "data/value", "data/changes", "data/streams", "applications/states", "applications/state",
+                "applications/indexes",
+            ];
+            foreach (var route in routes)
+            {
+                using var refusal = await Admin.SendOnceAsync($"api/{route}", request);
+                var problem = JsonNode.Parse(await refusal.Content.ReadAsStringAsync())!;
+                Assert.Equal((route, "restoring", false), (route, (string?)problem["kind"], (bool?)problem["mayAskLocal"]));
+                Assert.Contains("payroll", (string?)problem["message"]);
+            }
+
+            // A restore leaves locks alone.
+            await Admin.AskAsync("api/data/locks", new { keyspace = "payroll" });
+        }
+        finally
+        {
+            await AlterAsync(new() { EndsRestore = true });
+        }
+
+        await Admin.AskAsync("api/data/keys", request);
+
+        Task AlterAsync(KeyspaceChange change) =>
+            ConsoleVisitor.UntilAsync(() => shared.Client.AlterKeyspaceAsync("payroll", change), static result => result is Applied);
     }
 
     [Fact]

@@ -32,6 +32,8 @@ internal sealed class DataProblemException(int status, DataProblem problem) : Ex
         RejectionReason.AccessDenied or RejectionReason.LoginRequired => Denied(detail),
         RejectionReason.InvalidArgument => Invalid(detail),
         RejectionReason.Overloaded => Busy(detail),
+        _ when RestoreGate.IsClosed(new ReadRejected(reason, detail)) =>
+            new(StatusCodes.Status503ServiceUnavailable, new("restoring", detail)),
 
         // The client's own text names the other keyspaces.
         RejectionReason.UnknownKeyspace => new(StatusCodes.Status404NotFound, new("unknownKeyspace", "there is no such keyspace")),

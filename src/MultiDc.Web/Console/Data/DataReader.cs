@@ -114,17 +114,18 @@ internal sealed class DataReader : IDisposable
     /// <summary>The next entries with a prefix, without their values. With them, each shard could send megabytes.</summary>
     public async Task<List<KeyValueEntry>> ListAsync(
         KeyspaceDescriptor keyspace, byte[] prefix, byte[]? after, int count, CancellationToken cancellationToken) =>
-        await client.BrowseAsync(keyspace, RequestOf(prefix, after, count) with { KeysOnly = true }, IsLocal, cancellationToken)
+        await BrowseAsync(keyspace, RequestOf(prefix, after, count) with { KeysOnly = true }, cancellationToken)
             .Take(count).ToListAsync(cancellationToken);
 
     /// <summary>All further entries with a prefix. It holds a page of each shard, so it is for keyspaces with one.</summary>
     public IAsyncEnumerable<KeyValueEntry> ScanAsync(
         KeyspaceDescriptor keyspace, byte[] prefix, byte[]? after, CancellationToken cancellationToken) =>
-        client.BrowseAsync(keyspace, RequestOf(prefix, after, 1000), IsLocal, cancellationToken);
+        BrowseAsync(keyspace, RequestOf(prefix, after, 1000), cancellationToken);
 
     /// <summary>A page of one shard, with its index trackers.</summary>
     public async Task<Client.ShardPage> ReadShardAsync(ShardPageRequest request, CancellationToken cancellationToken)
     {
+        RefuseDuringRestore(request.Keyspace, []);
         var page = await client.ScanShardAsync(request with { MayBeStale = IsLocal }, null, cancellationToken);
         return page.Rejection is { } rejected ? throw new MultiDcUnavailableException(rejected.Reason, rejected.Detail) : page;
     }
@@ -132,6 +133,7 @@ internal sealed class DataReader : IDisposable
     /// <summary>Null if the key is absent.</summary>
     public async Task<KeyValueEntry?> GetAsync(KeyspaceDescriptor keyspace, ReadOnlyMemory<byte> key, CancellationToken cancellationToken)
     {
+        RefuseDuringRestore(keyspace, key.Span);
         var result = await client.GetAsync(keyspace.Name, key, IsLocal ? ReadLevel.Local : ReadLevel.Linearizable, null, cancellationToken);
         return result is ReadRejected rejected
             ? throw new MultiDcUnavailableException(rejected.Reason, rejected.Detail) : ((ReadServed)result).Entry;
@@ -160,13 +162,31 @@ internal sealed class DataReader : IDisposable
 
     /// <summary>The changes from now on. The first batch is empty, and comes when all shards watch.</summary>
     public IAsyncEnumerable<WatchBatch> WatchAsync(
-        KeyspaceDescriptor keyspace, byte[] prefix, TimeSpan patience, CancellationToken cancellationToken) =>
-        client.WatchAsync(keyspace.Name, WatchFilter.Prefix(prefix), WatchStart.Now, patience, cancellationToken);
+        KeyspaceDescriptor keyspace, byte[] prefix, TimeSpan patience, CancellationToken cancellationToken)
+    {
+        RefuseDuringRestore(keyspace, prefix);
+        return client.WatchAsync(keyspace.Name, WatchFilter.Prefix(prefix), WatchStart.Now, patience, cancellationToken);
+    }
+
+    // Replicas refuse too, but the client would retry. A restore can take hours, and each such read would hold up the other visitors.
+    private static void RefuseDuringRestore(KeyspaceDescriptor keyspace, ReadOnlySpan<byte> keyOrPrefix)
+    {
+        if (RestoreGate.FindRefusal(keyspace, keyOrPrefix) is { } refusal)
+        {
+            throw new MultiDcUnavailableException(refusal.Reason, refusal.Detail);
+        }
+    }
 
     // A null array would become an empty key.
     private static ScanRequest RequestOf(byte[] prefix, byte[]? after, int count) => after is null ? new(prefix, null, count, default)
         : after.Length <= KeyLimits.MaxKeyBytes + 1 ? new(prefix, after, count, default)
         : throw DataProblemException.Invalid("'after' is not the 'next' of a page");
+
+    private IAsyncEnumerable<KeyValueEntry> BrowseAsync(KeyspaceDescriptor keyspace, ScanRequest request, CancellationToken stop)
+    {
+        RefuseDuringRestore(keyspace, request.Prefix.Span);
+        return client.BrowseAsync(keyspace, request, IsLocal, stop);
+    }
 
     private KeyspaceRights RightsIn(string keyspace) =>
         gate.Mode == AccessMode.Enforce ? gate.RightsOf(caller, keyspace) ?? KeyspaceRights.None : KeyspaceRights.All;

@@ -4,7 +4,7 @@ import type { Bytes, Entry } from './data';
 /** POST api/applications, with an empty object: at most 200 applications, by name. It reads the nearest replicas. */
 export interface FoundApplications {
   applications: Application[];
-  /** The keyspaces that did not answer. */
+  /** The keyspaces that could not be read, ready to show. */
   unsearched: string[];
   /** False in the console of an application's own silo, which lacks the other routes. */
   canShow: boolean;

@@ -19,10 +19,9 @@ export interface BytesIn { base64?: string; text?: string }
 export interface Problem {
   /**
    * denied (403); invalid (400); unknownKeyspace, absent (404); noScan (409: a keyspace of registers has no list, locks or live changes,
-   * but
-   * `api/data/value` works); noMajority (503); busy (429: too many readers or streams, try again).
+   * but `api/data/value` works); noMajority, restoring (503); busy (429: too many readers or streams, try again).
    */
-  kind: 'denied' | 'invalid' | 'unknownKeyspace' | 'absent' | 'noScan' | 'noMajority' | 'busy';
+  kind: 'denied' | 'invalid' | 'unknownKeyspace' | 'absent' | 'noScan' | 'noMajority' | 'restoring' | 'busy';
   /** A sentence for people. */
   message: string;
   /** True if the same request with `local: true` may be answered: offer "Show this datacenter's copy". */

@@ -140,6 +140,8 @@ export interface Keyspace {
   /** Where each shard has replicas. */
   places: { datacenter: string; replicas: number; isWitness: boolean }[];
   isChanging: boolean;
+  /** True while a restore has closed it to clients. */
+  isRestoring: boolean;
   /** Its other settings that are set, ready to show, such as {name: "preferred leaders", value: "east, west"}. */
   settings: { name: string; value: string }[];
   /** The number of its shards that each datacenter leads. */

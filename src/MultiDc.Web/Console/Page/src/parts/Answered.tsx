@@ -3,7 +3,9 @@ import { type ComponentChildren, createContext } from 'preact';
 import { useContext } from 'preact/hooks';
 import type { Failure } from '../api/request';
 import { capital, sentence } from '../format';
+import { isLocal } from '../state/outage';
 import type { Answer } from '../state/useAnswer';
+import { LiveBadge, type Tone } from './Badge';
 import { Prose } from './Prose';
 
 const refusals: Record<Failure['kind'], [string, LucideIcon]> = {
@@ -13,12 +15,20 @@ const refusals: Record<Failure['kind'], [string, LucideIcon]> = {
   absent: ['Not found', Ban],
   noScan: ['Not supported by this keyspace', Ban],
   noMajority: ['No majority', CloudOff],
+  restoring: ['Being restored', History],
   busy: ['Not available now', CloudOff],
   unreachable: ['No answer', CloudOff],
 };
 
 /** True within an answer that is being replaced, such as a page after a press on Next. */
 export const IsReplaced = createContext(false);
+
+const HasFailed = createContext(false);
+
+/** A judgement within an answer. If that is old, or one datacenter's copy, the badge keeps its text but gives no verdict. */
+export function AnswerBadge({ tone, children }: { tone: Tone; children: ComponentChildren }) {
+  return <LiveBadge tone={useContext(HasFailed) || isLocal.value ? 'unknown' : tone}>{children}</LiveBadge>;
+}
 
 export function Empty({ title, Icon = Inbox, children }: { title: string; Icon?: LucideIcon; children?: ComponentChildren }) {
   // Its text would be about the new question.
@@ -64,7 +74,7 @@ export function Answered<T>({ answer: { value, failure, isInOutage, earlier }, c
     <IsReplaced.Provider value={value === undefined}>
       {failure && (isInOutage ? <LastKnown /> : <OldNote>As last known: {sentence(failure.message)}</OldNote>)}
       {value === undefined && <span class="unseen replaced" aria-busy="true">Loading</span>}
-      {children(shown)}
+      <HasFailed.Provider value={failure !== undefined}>{children(shown)}</HasFailed.Provider>
     </IsReplaced.Provider>
   );
 }

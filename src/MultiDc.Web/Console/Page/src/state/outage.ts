@@ -12,7 +12,7 @@ export const outage = computed<Outage | undefined>(() => failing.value.values().
 export const isLocal = signal(false);
 
 export const isOutage = (path: string, { kind }: Failure) =>
-  /^api\/(data|applications|services)\b/.test(path) && (kind === 'noMajority' || kind === 'unreachable');
+  /^api\/(data|applications|services)\b/.test(path) && ['noMajority', 'restoring', 'unreachable'].includes(kind);
 
 /** Notes that a reader's request has failed in an outage. Without a failure, it has succeeded or is no longer needed. */
 export function noteOutage(reader: object, failure?: Failure) {

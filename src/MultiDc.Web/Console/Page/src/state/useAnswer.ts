@@ -12,7 +12,7 @@ export interface Answer<T> {
   earlier?: T | undefined;
 }
 
-interface Received<T> extends Answer<T> { question?: string; askedAt?: number }
+interface Received<T> extends Answer<T> { question?: string; askedAt?: number; isLate?: boolean }
 
 interface Options<T> {
   /** Makes it a POST. */
@@ -26,7 +26,11 @@ interface Options<T> {
 }
 
 const retryMs = 2_000;
-const passing: Failure['kind'][] = ['unreachable', 'busy', 'noMajority'];
+const passing: Failure['kind'][] = ['unreachable', 'busy', 'noMajority', 'restoring'];
+
+// A silo that hangs reports no failure. One that runs gives up on a shard after 3 s.
+const lateAfterMs = 5_000;
+const lateness = new Failure('the silo is slow to answer', 'busy');
 
 /** Keeps the answer of a route fresh while the tab is visible. Its value never answers another question. Null asks nothing. */
 export function useAnswer<T>(path: string | null, { body, everyMs, isFinal, turn }: Options<T> = {}): Answer<T> {
@@ -46,8 +50,10 @@ export function useAnswer<T>(path: string | null, { body, everyMs, isFinal, turn
       clearTimeout(timer);
       isBusy = true;
       const askedAt = performance.now();
+      const late = setTimeout(() => setLast(before => ({ ...before, isLate: true })), lateAfterMs);
       const { value, failure }: Answer<T> = await ask<T>(path, body, left.signal)
         .then(value => ({ value }), (error: unknown) => ({ failure: Failure.of(error) }));
+      clearTimeout(late);
       if (left.signal.aborted) return;
       const passes = failure !== undefined && passing.includes(failure.kind);
       const isInOutage = failure !== undefined && isOutage(path, failure);
@@ -78,5 +84,6 @@ export function useAnswer<T>(path: string | null, { body, everyMs, isFinal, turn
   // Some lists are not polled, and would not notice an outage themselves.
   const current = outage.value;
   const isOutdated = current && !last.failure && (last.askedAt ?? 0) < current.since && isOutage(path, current.failure);
-  return isOutdated ? { value: last.value, failure: current.failure, isInOutage: true } : last;
+  if (isOutdated) return { value: last.value, failure: current.failure, isInOutage: true };
+  return last.isLate && !last.failure ? { value: last.value, failure: lateness } : last;
 }

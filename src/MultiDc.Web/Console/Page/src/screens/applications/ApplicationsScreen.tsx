@@ -1,5 +1,5 @@
-import { Boxes, RotateCw } from 'lucide-preact';
-import { useLayoutEffect, useState } from 'preact/hooks';
+import { Boxes, CloudOff, RotateCw } from 'lucide-preact';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { Application, FoundApplications } from '../../api/applications';
 import { Answered, Empty, OldNote } from '../../parts/Answered';
 import { Card } from '../../parts/Card';
@@ -43,11 +43,12 @@ function Details({ application, turn }: { application: Application; turn: number
   );
 }
 
-function NoApplications({ canShow, named }: { canShow: boolean; named: string | undefined }) {
+function NoApplications({ found: { canShow, unsearched }, named }: { found: FoundApplications; named: string | undefined }) {
   if (!canShow) {
     return <Empty title="Not available in an application's own console" Icon={Boxes}>Use <code>multidc grains list</code>.</Empty>;
   }
 
+  if (unsearched.length > 0) return <Empty title="Not available now" Icon={CloudOff} />;
   return (
     <Empty title={named === undefined ? 'No applications' : `Application ${named} was not found`} Icon={Boxes}>
       An Orleans application appears here when its first silo calls <code>UseMultiDcApplication()</code>, if you may read its keys.
@@ -55,8 +56,16 @@ function NoApplications({ canShow, named }: { canShow: boolean; named: string | 
   );
 }
 
+/** While a keyspace cannot be read, the search misses its applications. They stay on the screen, which then shows them as last known. */
+function useKnownApplications({ applications, unsearched }: FoundApplications) {
+  const known = useRef(applications);
+  const missed = unsearched.length > 0 ? known.current.filter(old => !applications.some(one => idOf(one) === idOf(old))) : [];
+  return known.current = [...applications, ...missed];
+}
+
 function Found({ found, turn, onRefresh }: { found: FoundApplications; turn: number; onRefresh: () => void }) {
-  const { applications, unsearched, canShow } = found;
+  const { unsearched, canShow } = found;
+  const applications = useKnownApplications(found);
   const [screen, named, keyspace] = route.value;
   const chosen = applications.find(one => (named ?? one.name) === one.name && (keyspace ?? one.keyspace) === one.keyspace);
 
@@ -86,11 +95,11 @@ function Found({ found, turn, onRefresh }: { found: FoundApplications; turn: num
         {canShow && <button type="button" class="end" onClick={onRefresh}><RotateCw />Refresh</button>}
       </div>
       {unsearched.length > 0 && (
-        <OldNote>Applications may be missing, because these keyspaces do not answer: {unsearched.join(', ')}.</OldNote>
+        <OldNote>Applications may be missing, because these keyspaces cannot be read: {unsearched.join(', ')}.</OldNote>
       )}
       {chosen
         ? <Details key={idOf(chosen)} application={chosen} turn={turn} />
-        : <div class="card"><NoApplications canShow={canShow} named={named} /></div>}
+        : <div class="card"><NoApplications found={found} named={named} /></div>}
     </>
   );
 }

@@ -31,7 +31,7 @@ function Content({ state: { format, key, entry } }: { state: GrainState }) {
         ['Size', size(entry.size)],
         ['Writes', entry.version],
         ['Revision', entry.revision],
-        ['Key', <bdi class="mono">{key.text}</bdi>],
+        ['Key', <bdi class="mono grain-id">{key.text}</bdi>],
       ]} />
     </>
   );

@@ -6,16 +6,16 @@ import { Card } from '../../parts/Card';
 import type { LocalCopy } from '../../parts/LocalCopy';
 import { Changes } from './Changes';
 import { Keys } from './Keys';
-import { goTo, type Prefix } from './place';
+import { folderAbove, goTo, type Prefix } from './place';
 import { Value } from './Value';
 
 /** The way back: the root, and each folder below it. */
-function Crumbs({ root, prefix, onOpen }: { root: string; prefix: string; onOpen: (prefix: Prefix) => void }) {
-  const parts = prefix.startsWith(root) ? prefix.slice(root.length).match(/[^/]*\/|[^/]+/g) ?? [] : [];
-  const openFirst = (count: number) => onOpen({ text: root + parts.slice(0, count).join('') });
+function Crumbs({ root, prefix, onOpen }: { root: string; prefix: Prefix; onOpen: (prefix: Prefix) => void }) {
+  const parts = prefix.text.startsWith(root) ? prefix.text.slice(root.length).match(/[^/]*\/|[^/]+/g) ?? [] : [];
+  const openFirst = (count: number) => onOpen(folderAbove(prefix, root + parts.slice(0, count).join('')));
   return (
     <div class="crumbs" role="group" aria-label="Parent folders">
-      <button type="button" class="link" onClick={() => openFirst(0)}>{root || 'All keys'}</button>
+      <button type="button" class="link" onClick={() => onOpen({ text: root })}>{root || 'All keys'}</button>
       {parts.map((part, i) => (i === parts.length - 1
         ? <span key={i}>{part}</span>
         : <button key={i} type="button" class="link" onClick={() => openFirst(i + 1)}>{part}</button>))}
@@ -60,7 +60,7 @@ export function Browser({ keyspace: { name, canList }, root, prefix, copy }: Pro
             {canList && <button class="primary">List</button>}
             <button type="button" disabled={!typed} onClick={get}>Get</button>
           </form>
-          {canList && <Crumbs root={root} prefix={prefix.text} onOpen={open} />}
+          {canList && <Crumbs root={root} prefix={prefix} onOpen={open} />}
         </div>
         {canList
           ? <Keys keyspace={name} chosen={key} onOpen={open} onChoose={setKey} {...{ prefix, bytes, turn, copy }} />

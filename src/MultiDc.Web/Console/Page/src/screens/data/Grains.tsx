@@ -1,8 +1,7 @@
 import { Globe } from 'lucide-preact';
 import type { ApplicationPage, DataKeyspace, GrainCluster } from '../../api/data';
 import { capital, count } from '../../format';
-import { Answered, Empty } from '../../parts/Answered';
-import { LiveBadge } from '../../parts/Badge';
+import { AnswerBadge, Answered, Empty } from '../../parts/Answered';
 import { Card } from '../../parts/Card';
 import type { LocalCopy } from '../../parts/LocalCopy';
 import { usePages } from '../../parts/Pager';
@@ -13,7 +12,7 @@ const tones = { open: 'good', draining: 'warn', drained: 'plain', unreachable: '
 
 const columns: Column<GrainCluster>[] = [
   { name: 'Cluster', cell: ({ name }) => <span class="mono">{name}</span> },
-  { name: 'State', cell: ({ state }) => <LiveBadge tone={tones[state]}>{capital(state)}</LiveBadge> },
+  { name: 'State', cell: ({ state }) => <AnswerBadge tone={tones[state]}>{capital(state)}</AnswerBadge> },
   { name: 'Silos', width: 14, kind: 'number', cell: ({ silos }) => count(silos) },
   { name: 'Active grains', width: 22, kind: 'number', cell: ({ grains }) => count(grains) },
 ];

@@ -13,6 +13,13 @@ export function currentPrefix(): Prefix | undefined {
   return folder === undefined ? undefined : { text: folder };
 }
 
+/** The folder above a prefix that is shown as `text`. Escapes in that text are not its bytes, but both have the same slashes. */
+export function folderAbove({ base64, isText }: Prefix, text: string): Prefix {
+  if (isText !== false || base64 === undefined) return { text };
+  const folders = atob(base64).split('/', text.split('/').length - 1);
+  return { text, base64: btoa(`${folders.join('/')}/`), isText };
+}
+
 /** The address has only the folder, because a typed prefix may be a whole key, and browsers record addresses. */
 export function goTo(keyspace: string, view: string, prefix?: Prefix) {
   const text = (prefix?.isText === false ? prefix.text.split('\\')[0] : prefix?.text) ?? '';

@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks';
 import type { Keyspace, KeyspacePage } from '../../api/history';
 import { count, rate, size } from '../../format';
 import { Answered, Empty } from '../../parts/Answered';
-import { StateBadge } from '../../parts/Badge';
+import { LiveBadge, StateBadge } from '../../parts/Badge';
 import { Card, Scrolls } from '../../parts/Card';
 import { SkipPager } from '../../parts/Pager';
 import { type Column, Table } from '../../parts/Table';
@@ -25,9 +25,14 @@ function Leaders({ keyspace: { leaders, kind } }: { keyspace: Keyspace }) {
   );
 }
 
+function KeyspaceState({ keyspace: { state, isRestoring } }: { keyspace: Keyspace }) {
+  if (isRestoring && state !== 'down') return <LiveBadge tone="warn">Being restored</LiveBadge>;
+  return <StateBadge state={state} isCalm={overview.value?.isAsBuilt} />;
+}
+
 const columns: Column<Keyspace>[] = [
   { name: 'Keyspace', cell: ({ name }) => <a href={addressOf('keyspaces', name)}>{name}</a> },
-  { name: 'State', width: 15, cell: ({ state }) => <StateBadge state={state} isCalm={overview.value?.isAsBuilt} /> },
+  { name: 'State', width: 15, cell: keyspace => <KeyspaceState keyspace={keyspace} /> },
   { name: 'Leaders', width: 26, kind: 'wide', cell: keyspace => <Leaders keyspace={keyspace} /> },
   { name: 'Shards', width: 10, kind: 'number', cell: ({ shards }) => count(shards) },
   { name: 'Size', width: 11, kind: 'number', cell: ({ bytes }) => size(bytes) },

@@ -1,13 +1,13 @@
 import type { Health } from '../../api/data';
 import { count } from '../../format';
-import { LiveBadge } from '../../parts/Badge';
+import { AnswerBadge } from '../../parts/Answered';
 
 const tones = { passing: 'good', warning: 'warn', critical: 'bad' } as const;
 
 export const healths: Health[] = ['passing', 'warning', 'critical'];
 
 export function HealthBadge({ health, instances }: { health: Health; instances?: number }) {
-  return <LiveBadge tone={tones[health]}>{instances === undefined ? health : `${count(instances)} ${health}`}</LiveBadge>;
+  return <AnswerBadge tone={tones[health]}>{instances === undefined ? health : `${count(instances)} ${health}`}</AnswerBadge>;
 }
 
 export function Tags({ tags }: { tags: string[] }) {
