@@ -92,7 +92,7 @@ await withPage('browsing', '#/applications', async page => {
   await button(page, 'All keys').click();
   for (const name of ['bytes\\xFF/', 'inner/']) await button(keys, name).click();
   await button(keys, 'leaf').waitFor();
-  await button(page.getByRole('group', { name: 'Parent folders' }), 'bytes\\xFF/').click();
+  await page.getByRole('group', { name: 'Parent folders' }).getByText('bytes\\xFF/', { exact: true }).click();
   await button(keys, 'inner/').waitFor();
 
   for (const width of [320, 360]) {
