@@ -32,6 +32,11 @@ internal sealed partial class MultiDcClient
             stop => SnapshotReader.ReadAsync(SourceOf(keyspace, call), call, options ?? new(), stop), router.Ended, cancellationToken);
     }
 
+    /// <summary>Like <see cref="ScanRangeAsync"/>, with only some values or none. See <see cref="ScanRequest.ValuesOnlyOf"/>.</summary>
+    internal IAsyncEnumerable<KeyValueEntry> ScanSparselyAsync(
+        string keyspace, KeyInterval keys, byte[]? valuesOnlyOf, CancellationToken cancellationToken) => ScanAllAsync(
+        keyspace, RequestForKeys(keys) with { KeysOnly = valuesOnlyOf is null, ValuesOnlyOf = valuesOnlyOf }, null, cancellationToken);
+
     private IAsyncEnumerable<KeyValueEntry> ScanAllAsync(
         string keyspace, ScanRequest keys, TimeSpan? timeout, CancellationToken cancellationToken)
     {

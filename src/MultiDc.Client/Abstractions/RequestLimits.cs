@@ -82,9 +82,13 @@ internal static class RequestLimits
                 size.AddField("prefix", scan.Prefix);
                 size.AddField("bound", scan.After.GetValueOrDefault());
                 size.AddField("bound", scan.Before.GetValueOrDefault());
+                size.AddField("part of a key", scan.ValuesOnlyOf);
                 break;
             case WatchRequest watch:
                 size.AddField("key or prefix", watch.Filter.Bytes);
+                size.AddField("bound", watch.Filter.After);
+                size.AddField("bound", watch.Filter.Before);
+                size.AddField("part of a key", watch.Filter.ValuesOnlyOf);
                 break;
         }
     }

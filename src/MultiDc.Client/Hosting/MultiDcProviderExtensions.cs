@@ -87,6 +87,19 @@ public static class MultiDcProviderExtensions
             : client.ScanPagedAsync(keyspace, keys, false, null, cancellationToken).Select(static entry => entry with { Value = default });
     }
 
+    /// <summary>Scans whole batches and transactions, and transfers only the values that the caller needs.</summary>
+    /// <param name="client">The client. A wrapped one transfers all values.</param>
+    /// <param name="keyspace">The keyspace.</param>
+    /// <param name="keys">Which keys.</param>
+    /// <param name="valuesOnlyOf">The end of the keys whose values are needed, together with those of the keys below. Null: none.</param>
+    /// <param name="cancellationToken">Ends the scan.</param>
+    /// <exception cref="MultiDcUnavailableException">A shard does not answer, or refuses the scan.</exception>
+    internal static IAsyncEnumerable<KeyValueEntry> ScanSparselyAsync(
+        this IMultiDcClient client, string keyspace, KeyInterval keys, byte[]? valuesOnlyOf, CancellationToken cancellationToken) =>
+        client is MultiDcClient own
+            ? own.ScanSparselyAsync(keyspace, keys, valuesOnlyOf, cancellationToken)
+            : client.ScanRangeAsync(keyspace, keys, false, null, cancellationToken);
+
     /// <summary>True if <c>UseMultiDc</c> was called for the silo that has these services.</summary>
     public static bool HostsMultiDc(this IServiceCollection services) =>
         services.Any(static service => service.ServiceType == typeof(MultiDcClientServices.SiloClient));

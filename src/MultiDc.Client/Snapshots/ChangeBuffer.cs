@@ -30,9 +30,12 @@ internal sealed class ChangeBuffer(ScanRequest keys, long memoryBytes) : IDispos
     {
         lock (gate)
         {
+            // A silo of release 0.6.0 also sends the other keys of the prefix, and all values.
             foreach (var change in revision.Events.Where(change => keys.Covers(change.Key.Span)))
             {
-                var kept = keys.KeysOnly && change.Entry is { } entry ? change with { Entry = entry with { Value = default } } : change;
+                var kept = change.Entry is { } entry && !keys.NeedsValueOf(entry.Key.Span)
+                    ? change with { Entry = entry with { Value = default } }
+                    : change;
                 recent.Add(new(shard, revision.Revision, kept));
                 bytes += SnapshotFormats.SizeOf(kept.Key, kept.Entry);
             }

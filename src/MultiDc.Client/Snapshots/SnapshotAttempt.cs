@@ -17,6 +17,9 @@ internal sealed class SnapshotAttempt : IDisposable
     // Polls do not wait at the replica, so that none is in the way when a step ends.
     private static readonly TimeSpan PollPeriod = TimeSpan.FromMilliseconds(200);
 
+    // Writes to other keys also push changes out of the replicas' memory, so a shard that advances is polled sooner.
+    private static readonly TimeSpan BusyPollPeriod = TimeSpan.FromMilliseconds(25);
+
     private readonly ISnapshotSource source;
     private readonly KeyspaceDescriptor keyspace;
     private readonly SnapshotCall call;
@@ -42,7 +45,7 @@ internal sealed class SnapshotAttempt : IDisposable
         ];
     }
 
-    private WatchFilter Filter => WatchFilter.Prefix(call.Keys.Prefix) with { MayLag = true };
+    private WatchFilter Filter => WatchFilter.OfScan(call.Keys);
 
     /// <summary>Reads all entries. Returns false as soon as they need more than this much memory.</summary>
     public async Task<bool> TryScanAsync(long maxBytes, CancellationToken cancellationToken)
@@ -255,11 +258,19 @@ internal sealed class SnapshotAttempt : IDisposable
 
     private async Task FollowAsync(ShardFollower shard, Task step, CancellationToken cancellationToken)
     {
+        var pauses = new Backoff(PollPeriod, PollPeriod);
         while (failure is null && !step.IsCompleted)
         {
-            if (shard.Start is null || !await shard.PollAsync(cancellationToken).ConfigureAwait(false))
+            var before = shard.Position;
+            var hadChanges = shard.Start is not null && await shard.PollAsync(cancellationToken).ConfigureAwait(false);
+            if (shard.Position != before)
             {
-                await Task.WhenAny(step, Task.Delay(PollPeriod, call.Time, CancellationToken.None)).ConfigureAwait(false);
+                pauses = new(BusyPollPeriod, PollPeriod);
+            }
+
+            if (!hadChanges)
+            {
+                await Task.WhenAny(step, Task.Delay(pauses.Next(), call.Time, CancellationToken.None)).ConfigureAwait(false);
             }
         }
     }

@@ -56,5 +56,9 @@ internal readonly record struct Change(
     public bool IsFor(WatchFilter filter) =>
         Key.IsEmpty ? filter.TellsTransactions : filter.Matches(Key.Span) && (filter.OnlyDeletes || !IsDeleteOfAbsentKey);
 
+    /// <summary>The change with an empty value, if the watch does not need that.</summary>
+    public Change AsToldTo(WatchFilter filter) =>
+        Value is null || filter.NeedsValueOf(Key.Span) ? this : this with { Value = ReadOnlyMemory<byte>.Empty };
+
     public WatchEvent ToEvent() => new(Key, Value is { } value ? new(Key, value, CreateRevision, Revision, Version, Lease) : null, PreviousRevision);
 }

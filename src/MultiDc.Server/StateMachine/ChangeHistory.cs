@@ -215,8 +215,9 @@ internal sealed partial class ChangeHistory
 
                 if (change.IsFor(filter) && (change.IsRequestedDelete || !filter.OnlyDeletes))
                 {
-                    (found ??= []).Add(change);
-                    foundBytes += change.ToldBytes;
+                    var told = change.AsToldTo(filter);
+                    (found ??= []).Add(told);
+                    foundBytes += told.ToldBytes;
                 }
                 else if (change.Transaction is { } part && found?[^1].Revision == change.Revision)
                 {

@@ -50,8 +50,9 @@ internal static class KeyValueReader
             }
 
             var entry = StateRows.DecodeEntry(StateRows.KeyOfEntryRow(row.Key), row.Value);
-            entries.Add(request.KeysOnly ? entry with { Value = default } : entry);
-            bytes += row.Key.Length + (request is { KeysOnly: true, CountsOnly: false } ? row.Value.Length / SkipFactor : row.Value.Length);
+            var needsValue = request.NeedsValueOf(entry.Key.Span);
+            entries.Add(needsValue ? entry : entry with { Value = default });
+            bytes += row.Key.Length + (needsValue || request.CountsOnly ? row.Value.Length : row.Value.Length / SkipFactor);
         }
 
         return new(entries, false, null, new(view.Applied.Value)) { IsBackwards = request.Backwards };

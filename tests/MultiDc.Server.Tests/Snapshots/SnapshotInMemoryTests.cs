@@ -61,6 +61,18 @@ public sealed class SnapshotInMemoryTests : IDisposable
     }
 
     [Fact]
+    public async Task A_sparse_scan_transfers_only_the_values_of_one_name_and_of_the_keys_below_it()
+    {
+        string[] keys = ["{a}/basket", "{a}/cart", "{a}/cart-2", "{a}/cart/part"];
+        await Task.WhenAll(keys.Select(key => Client.Keyspace("default").PutAsync(key, "1")));
+
+        var some = await multiDc.RealClient.ScanSparselyAsync("default", KeyInterval.All, "}/cart"u8.ToArray(), default).ToListAsync();
+        var none = await multiDc.RealClient.ScanSparselyAsync("default", KeyInterval.All, null, default).ToListAsync();
+        Assert.Equal([0, 1, 0, 1], some.Select(static entry => entry.Value.Length));
+        Assert.Equal([0, 0, 0, 0], none.Select(static entry => entry.Value.Length));
+    }
+
+    [Fact]
     public async Task The_example_of_the_page_loads_a_prefix_and_follows_it()
     {
         var shop = Client.Keyspace("default");
@@ -109,8 +121,8 @@ public sealed class SnapshotInMemoryTests : IDisposable
     [InlineData("range", "m")]
     public async Task A_watch_accepts_the_token_in_a_keyspace_without_transactions(string partitioning, string prefix)
     {
-        await Client.CreateKeyspaceAsync(
-            partitioning == "hash" ? new("plain", 4, []) : KeyspaceDescriptor.OfRanges("plain", ["g"u8.ToArray(), "t"u8.ToArray()]));
+        var plain = partitioning == "hash" ? new("plain", 4, []) : KeyspaceDescriptor.OfRanges("plain", ["g"u8.ToArray(), "t"u8.ToArray()]);
+        await Client.CreateKeyspaceAsync(plain with { HasTransactions = false });
         var keyspace = Client.Keyspace("plain");
         string[] keys = ["a", "m1", "m2", "z", "{m}1", "{m}2"];
         await Task.WhenAll(keys.Select(key => keyspace.PutAsync(key, "old")));

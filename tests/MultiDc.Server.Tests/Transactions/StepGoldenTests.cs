@@ -42,8 +42,8 @@ public sealed class StepGoldenTests
         // A scan ends with its priority, whether it counts and its origin, and its reply with the keys left out.
         // The message of a split follows in both. A scan also says whether a follower may serve it.
         // A look has the revision of the previous one, and its reply has the leader's rest and pause. Index trackers follow, then
-        // whether a look awaits intents, and the last transaction. A batch ends with the indexes that it maintains.
-        var today = Hex.Replace("090309E0", "090309010101010101C1010101C10102010101E0", StringComparison.Ordinal)
+        // whether a look awaits intents and whose values a scan needs, and the last transaction. A batch ends with its indexes.
+        var today = Hex.Replace("090309E0", "090309010101010101C1010101C10102010101C101E0", StringComparison.Ordinal)
             .Replace("21E8000FE0E0E0", "21E8000FE00101C101C1010101C101C101E0E0", StringComparison.Ordinal)
             .Replace("E0E00103E03001", "E0E00103C101E03001", StringComparison.Ordinal)
             .Replace("C01FE00101E0", "C01FE00101C101E0", StringComparison.Ordinal);

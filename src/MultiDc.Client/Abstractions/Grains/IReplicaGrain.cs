@@ -340,6 +340,26 @@ internal sealed record ScanRequest : ITicketedRequest
     [Id(18)]
     internal bool AwaitsIntents { get; init; }
 
+    /// <summary>
+    /// If it is set, the replica may leave out the value of a key unless these bytes first occur at its end or before a slash.
+    /// </summary>
+    [Id(19)]
+    internal byte[]? ValuesOnlyOf { get; init; }
+
+    /// <summary>The rule of <see cref="KeysOnly"/> and <see cref="ValuesOnlyOf"/>, which the watch of a scan follows too.</summary>
+    public static bool NeedsValue(ReadOnlySpan<byte> key, bool keysOnly, byte[]? valuesOnlyOf)
+    {
+        if (keysOnly || valuesOnlyOf is null)
+        {
+            return !keysOnly;
+        }
+
+        var at = key.IndexOf(valuesOnlyOf);
+        return at >= 0 && key[(at + valuesOnlyOf.Length)..] is [] or [(byte)'/', ..];
+    }
+
+    public bool NeedsValueOf(ReadOnlySpan<byte> key) => NeedsValue(key, KeysOnly, ValuesOnlyOf);
+
     /// <summary>True if the key is in what is left of the scan.</summary>
     public bool Covers(ReadOnlySpan<byte> key) => key.StartsWith(Prefix.Span)
         && (After is not { } after || key.SequenceCompareTo(after.Span) > 0)
