@@ -1,10 +1,10 @@
 using System.CommandLine;
 using MultiDc.Client;
+using MultiDc.Client.Hosting;
 using MultiDc.CommandLine;
 using MultiDc.CommandLine.Output;
 using MultiDc.OrleansProviders.GlobalGrains.Core;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
-using MultiDc.OrleansProviders.Queries.Operations;
 using static MultiDc.Host.GlobalGrains.ApplicationCommand;
 
 namespace MultiDc.Host.GlobalGrains;
@@ -60,7 +60,7 @@ internal sealed class GrainsCommand(Surroundings surroundings)
     private static async Task RequireKnownAsync(ConnectedApplication application, CancellationToken stop)
     {
         var keyspace = application.Keyspace;
-        var keys = new ClientKeyspace(keyspace).ListAsync($"{application.Name}/", null, stop);
+        var keys = keyspace.Client.ScanWithoutValuesAsync(keyspace.Name, KeyInterval.OfPrefix($"{application.Name}/"), stop);
         if (!application.HasOwnKeyspace && !await keys.AnyAsync(stop))
         {
             throw new CommandException(

@@ -11,7 +11,11 @@ internal sealed class GrainQueries(GrainIndexes indexes) : IGrainQueries
 {
     private const int RecordsAtOnce = 64;
 
-    public IAsyncEnumerable<GrainId> ListAsync<TGrain>(GrainId? after, CancellationToken cancellationToken)
+    public IAsyncEnumerable<GrainId> ListAsync<TGrain>(GrainId? after, CancellationToken cancellationToken) => after is null
+        ? List<TGrain>((scans, prefix) => scans.ListAsync(prefix, cancellationToken), cancellationToken)
+        : ListPagedAsync<TGrain>(after, cancellationToken);
+
+    public IAsyncEnumerable<GrainId> ListPagedAsync<TGrain>(GrainId? after, CancellationToken cancellationToken)
     {
         var type = indexes.Classes.TypeOf(typeof(TGrain));
         if (after is { } last && last.Type != type)
@@ -20,16 +24,29 @@ internal sealed class GrainQueries(GrainIndexes indexes) : IGrainQueries
         }
 
         var afterTag = after is null ? null : ApplicationKeys.TagOf(after.Value);
-        var lists = indexes.Classes.FindStorages(typeof(TGrain)).Select(storage => ListAsync(storage, type, afterTag, default));
-        return DistinctGrainsAsync(lists.Aggregate(static (one, other) => MergeAsync(one, other, default)), cancellationToken);
+        return List<TGrain>((scans, prefix) => scans.ListPagedAsync(prefix, afterTag, cancellationToken), cancellationToken);
     }
 
     public IAsyncEnumerable<StoredGrain<TState>> ScanAsync<TGrain, TState>(
         string? stateName, string? after, CancellationToken cancellationToken)
     {
+        if (!string.IsNullOrEmpty(after))
+        {
+            return ScanPagedAsync<TGrain, TState>(stateName, after, cancellationToken);
+        }
+
+        var stored = indexes.Classes.FindState<TGrain, TState>(stateName);
+        return ScanAsync<TState>(
+            stored, reader => stored.Storage.Scans.ScanAsync(stored.States, reader, cancellationToken), cancellationToken);
+    }
+
+    public IAsyncEnumerable<StoredGrain<TState>> ScanPagedAsync<TGrain, TState>(
+        string? stateName, string? after, CancellationToken cancellationToken)
+    {
         var stored = indexes.Classes.FindState<TGrain, TState>(stateName);
         var afterKey = string.IsNullOrEmpty(after) ? null : Cursors.Parse(after, stored.States.Prefix);
-        return ScanAsync<TState>(stored, afterKey, cancellationToken);
+        return ScanAsync<TState>(
+            stored, reader => stored.Storage.Scans.ScanPagedAsync(stored.States, reader, afterKey, cancellationToken), cancellationToken);
     }
 
     public IAsyncEnumerable<StoredGrain<TState>> FindAsync<TGrain, TState, TValue>(
@@ -80,12 +97,12 @@ internal sealed class GrainQueries(GrainIndexes indexes) : IGrainQueries
     }
 
     private static async IAsyncEnumerable<StoredGrain<TState>> ScanAsync<TState>(
-        StoredClass stored, byte[]? afterKey, [EnumeratorCancellation] CancellationToken cancellationToken)
+        StoredClass stored, Func<StateReader, IAsyncEnumerable<ReadState>> scan,
+        [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var scans = stored.Storage.Scans;
-        await scans.RequireWholeTypeNamesAsync(stored.States.Type, cancellationToken).ConfigureAwait(false);
+        await stored.Storage.Scans.RequireWholeTypeNamesAsync(stored.States.Type, cancellationToken).ConfigureAwait(false);
         var reader = new StateReader(stored.Storage.Shards.Keyspace, stored.States, select: null);
-        await foreach (var read in scans.ScanAsync(stored.States, reader, afterKey, cancellationToken).ConfigureAwait(false))
+        await foreach (var read in scan(reader).WithCancellation(cancellationToken).ConfigureAwait(false))
         {
             if (read.Failure is { } failure)
             {
@@ -99,13 +116,22 @@ internal sealed class GrainQueries(GrainIndexes indexes) : IGrainQueries
         }
     }
 
+    private IAsyncEnumerable<GrainId> List<TGrain>(
+        Func<StateScans, string, IAsyncEnumerable<StateKey>> list, CancellationToken cancellationToken)
+    {
+        var type = indexes.Classes.TypeOf(typeof(TGrain));
+        var lists = indexes.Classes.FindStorages(typeof(TGrain)).Select(storage => ListAsync(storage, type, list, default));
+        return DistinctGrainsAsync(lists.Aggregate(static (one, other) => MergeAsync(one, other, default)), cancellationToken);
+    }
+
     private static async IAsyncEnumerable<GrainId> ListAsync(
-        ListedStorage listed, GrainType type, string? afterTag, [EnumeratorCancellation] CancellationToken cancellationToken)
+        ListedStorage listed, GrainType type, Func<StateScans, string, IAsyncEnumerable<StateKey>> list,
+        [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var storage = listed.Storage;
         await storage.Scans.RequireWholeTypeNamesAsync(type, cancellationToken).ConfigureAwait(false);
-        var keys = storage.Scans.ListAsync(storage.Keys.StatesOf(type), afterTag, cancellationToken);
-        await foreach (var some in keys.Chunk(RecordsAtOnce).ConfigureAwait(false))
+        var keys = list(storage.Scans, storage.Keys.StatesOf(type));
+        await foreach (var some in keys.Chunk(RecordsAtOnce).WithCancellation(cancellationToken).ConfigureAwait(false))
         {
             var isBlank = await Task.WhenAll(some.Select(IsBlankAsync)).ConfigureAwait(false);
             foreach (var key in some.Where((_, at) => !isBlank[at]))

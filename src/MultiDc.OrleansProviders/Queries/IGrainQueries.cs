@@ -18,20 +18,43 @@ public sealed record StoredGrain<TState>(GrainId Id, TState State, string Cursor
 /// </remarks>
 public interface IGrainQueries
 {
-    /// <summary>Lists the grains of a class that have any stored state, in a stable order.</summary>
-    /// <param name="after">The last grain of the previous page.</param>
+    /// <summary>
+    /// Lists the grains of a class that have any stored state, in a stable order. The list shows each batch and transaction of MultiDc
+    /// completely or not at all, so all keys are read before the first grain is returned.
+    /// </summary>
+    /// <param name="after">The last grain of the previous page. With it, this call is <see cref="ListPagedAsync"/>.</param>
     /// <param name="cancellationToken">Ends the query.</param>
     /// <typeparam name="TGrain">The grain class, not its interface.</typeparam>
     IAsyncEnumerable<GrainId> ListAsync<TGrain>(GrainId? after = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Reads one state of all grains of a class, in a stable order. It needs no index.</summary>
+    /// <summary>Like <see cref="ListAsync"/>, but reads only as far as you enumerate. The result can show part of a batch.</summary>
+    /// <param name="after">The last grain of the previous page.</param>
+    /// <param name="cancellationToken">Ends the query.</param>
+    /// <typeparam name="TGrain">The grain class, not its interface.</typeparam>
+    IAsyncEnumerable<GrainId> ListPagedAsync<TGrain>(GrainId? after = null, CancellationToken cancellationToken = default) =>
+        ListAsync<TGrain>(after, cancellationToken);
+
+    /// <summary>
+    /// Reads one state of all grains of a class, in a stable order. It needs no index. The result shows each batch and transaction of
+    /// MultiDc completely or not at all, so all states are read before the first is returned. Above 16 MiB, they go to a temporary file.
+    /// </summary>
     /// <param name="stateName">The name of the state. It is required only if the class has several states of this type.</param>
-    /// <param name="after">The cursor of the last grain of the previous page.</param>
+    /// <param name="after">The cursor of the last grain of the previous page. With it, this call is <see cref="ScanPagedAsync"/>.</param>
     /// <param name="cancellationToken">Ends the query.</param>
     /// <typeparam name="TGrain">The grain class, not its interface.</typeparam>
     /// <typeparam name="TState">The type of the state.</typeparam>
     IAsyncEnumerable<StoredGrain<TState>> ScanAsync<TGrain, TState>(
         string? stateName = null, string? after = null, CancellationToken cancellationToken = default);
+
+    /// <summary>Like <see cref="ScanAsync"/>, but reads only as far as you enumerate. The result can show part of a batch.</summary>
+    /// <param name="stateName">The name of the state. It is required only if the class has several states of this type.</param>
+    /// <param name="after">The cursor of the last grain of the previous page.</param>
+    /// <param name="cancellationToken">Ends the query.</param>
+    /// <typeparam name="TGrain">The grain class, not its interface.</typeparam>
+    /// <typeparam name="TState">The type of the state.</typeparam>
+    IAsyncEnumerable<StoredGrain<TState>> ScanPagedAsync<TGrain, TState>(
+        string? stateName = null, string? after = null, CancellationToken cancellationToken = default) =>
+        ScanAsync<TGrain, TState>(stateName, after, cancellationToken);
 
     /// <summary>Finds the grains whose indexed value equals the given one.</summary>
     /// <param name="index">An index that this silo has added.</param>

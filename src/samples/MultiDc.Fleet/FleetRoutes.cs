@@ -27,7 +27,7 @@ internal static class FleetRoutes
         const string Html = "text/html; charset=utf-8";
         try
         {
-            var stored = queries.ScanAsync<DeviceGrain, Device>(cancellationToken: stop);
+            var stored = queries.ScanPagedAsync<DeviceGrain, Device>(cancellationToken: stop);
             var devices = await stored.Take(FleetPage.MaxListed).Select(static device => device.State).ToArrayAsync(stop);
             return Results.Text(FleetPage.Of(fleet.Value.Datacenter, devices, time.GetUtcNow()), Html);
         }

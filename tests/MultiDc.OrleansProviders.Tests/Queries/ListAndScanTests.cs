@@ -1,3 +1,6 @@
+using MultiDc.Grains;
+using MultiDc.OrleansProviders.Queries.Operations;
+
 namespace MultiDc.OrleansProviders.Tests.Queries;
 
 [Trait("Tier", "quick")]
@@ -29,6 +32,89 @@ public sealed class ListAndScanTests : QueryTests
             var rest = Queries.ScanAsync<PurchaseGrain, Purchase>(after: one.Cursor);
             Assert.Equal(listed[(at + 1)..], await rest.Select(static one => one.Id).ToArrayAsync());
         }
+    }
+
+    [Fact]
+    public async Task A_scan_shows_no_part_of_a_batch_that_follows_its_first_result()
+    {
+        await Store.Client.AlterKeyspaceAsync("default", new() { TurnsTransactionsOn = true });
+        await Task.WhenAll(Enumerable.Range(100, 100).Select(number => WriteAsync(Old, $"{number}", "ada", total: 1)));
+        await WriteAsync(Old.Storage(), Id("large"), "purchase", new() { Total = 1, Note = new('x', 1_500_000) });
+        var (empty, full) = (await ValueWithTotalAsync(0), await ValueWithTotalAsync(3));
+
+        var total = 0L;
+        await foreach (var grain in Queries.ScanAsync<PurchaseGrain, Purchase>())
+        {
+            if (total == 0)
+            {
+                WriteOperation[] transfer = [Do.Put(KeyOf("100"), full), Do.Put(KeyOf("199"), empty), Do.Put(KeyOf("large"), empty)];
+                await Keyspace.WriteAsync(BatchOperation.Of([], transfer));
+            }
+
+            total += grain.State.Total;
+        }
+
+        Assert.Equal(101, total);
+    }
+
+    [Fact]
+    public async Task Lists_show_no_part_of_a_batch_that_follows_their_first_result()
+    {
+        // All keys are in the same shard, so they need several pages.
+        await Store.Client.CreateKeyspaceAsync("one", 1);
+        var keyspace = Store.Client.Keyspace("one");
+        await Task.WhenAll(Enumerable.Range(10_000, 2500).Select(number => keyspace.PutAsync(KeyOf($"{number}"), "1:{}")));
+        var silo = Silo(
+            static silo => silo.AddMultiDcGrainStorageAsDefault(static options => options.Keyspace = "one"), "MultiDc:Application=shop");
+        var inspector = new GrainInspector(new ClientKeyspace(keyspace), new("shop"), TimeProvider.System);
+
+        Assert.Equal(2500, await CountAsync(silo.GetRequiredService<IGrainQueries>().ListAsync<PurchaseGrain>(), renamed: "10000"));
+        Assert.Equal(2500, await CountAsync(inspector.ListGrainsAsync(null, null, default), renamed: "10001"));
+
+        async Task<int> CountAsync<T>(IAsyncEnumerable<T> grains, string renamed)
+        {
+            var count = 0;
+            await foreach (var _ in grains)
+            {
+                if (count++ == 0)
+                {
+                    await keyspace.WriteAsync(BatchOperation.Of([], [Do.Delete(KeyOf(renamed)), Do.Put(KeyOf($"z{renamed}"), "1:{}")]));
+                }
+            }
+
+            return count;
+        }
+    }
+
+    [Fact]
+    public async Task Pages_read_only_as_far_as_they_are_enumerated()
+    {
+        await Task.WhenAll(Enumerable.Range(100, 100).Select(number => WriteAsync(Old, $"{number}", "ada")));
+
+        await using var scan = Queries.ScanPagedAsync<PurchaseGrain, Purchase>().GetAsyncEnumerator();
+        Assert.True(await scan.MoveNextAsync());
+        await WriteAsync(Old, "199", "bob");
+        var customers = new List<string?>();
+        while (await scan.MoveNextAsync())
+        {
+            customers.Add(scan.Current.State.Customer);
+        }
+
+        Assert.Equal((99, "bob"), (customers.Count, customers[^1]));
+        Assert.Equal([Id("100"), Id("101")], await Queries.ListPagedAsync<PurchaseGrain>().Take(2).ToArrayAsync());
+    }
+
+    [Fact]
+    public async Task A_scan_joins_the_parts_of_a_large_state_and_fails_if_one_is_missing()
+    {
+        await WriteAsync(Old.Storage(), Id("ada"), "purchase", new() { Note = new('x', 1_500_000) });
+        await Old.Storage().SetAsync(Id("ada"), "tea", "purchase-2");
+
+        Assert.Equal(1_500_000, (await Queries.ScanAsync<PurchaseGrain, Purchase>().SingleAsync()).State.Note!.Length);
+
+        await Keyspace.DeleteAsync((await Keyspace.ScanAsync($"{KeyOf("ada")}/").FirstAsync()).KeyText());
+        var failure = await Assert.ThrowsAsync<OrleansException>(() => KeysOfAsync(Queries.ScanAsync<PurchaseGrain, Purchase>()));
+        Assert.Contains("is missing or was changed", failure.Message);
     }
 
     [Fact]
@@ -84,5 +170,15 @@ public sealed class ListAndScanTests : QueryTests
         Assert.Contains("AddMultiDcGrainIndex", Refusal(() => Old.GetRequiredService<IGrainQueries>().FindAsync(ByCustomer, "ada")));
 
         static string Refusal(Func<object> query) => Assert.Throws<InvalidOperationException>(query).Message;
+    }
+
+    private static string KeyOf(string grain) => $"shop/state/{{purchase/{grain}}}/purchase";
+
+    private async Task<string> ValueWithTotalAsync(long total)
+    {
+        await WriteAsync(Old, "pattern", "ada", total);
+        var value = await Keyspace.GetStringAsync(KeyOf("pattern"));
+        await Keyspace.DeleteAsync(KeyOf("pattern"));
+        return value!;
     }
 }

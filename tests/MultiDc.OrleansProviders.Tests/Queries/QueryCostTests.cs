@@ -75,7 +75,7 @@ public sealed class QueryCostTests : QueryTests
         var reader = new StateReader(LinearizableOf(new CountingClient(Store.Client, counts)), keys, select: null);
         counts.Gets = 0;
         var scans = new StateScans(Store.Client, "default", keys.Application);
-        Assert.Equal(20, await scans.ScanAsync(keys, reader, null, default).CountAsync());
+        Assert.Equal(20, await scans.ScanPagedAsync(keys, reader, null, default).CountAsync());
         Assert.Equal(20, counts.Gets);
     }
 

@@ -62,7 +62,7 @@ internal static class OrderMigration
     {
         const string Progress = "shop/migrations/currency";
         var cursor = await keyspace.GetStringAsync(Progress);
-        await foreach (var orders in queries.ScanAsync<OrderGrain, Order>(after: cursor).Chunk(20))
+        await foreach (var orders in queries.ScanPagedAsync<OrderGrain, Order>(after: cursor).Chunk(20))
         {
             var outdated = orders.Where(order => order.State.Currency is null);
             await Task.WhenAll(outdated.Select(order => grains.GetGrain<IOrderGrain>(order.Id).MigrateAsync()));

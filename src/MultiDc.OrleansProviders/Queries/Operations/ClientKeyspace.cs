@@ -19,6 +19,8 @@ internal sealed class ClientKeyspace(MultiDcKeyspace keyspace, int? countLimit =
     public async Task<KeyspaceDescriptor> DescribeAsync(CancellationToken cancellationToken) =>
         await shards.DescribeAsync(cancellationToken).ConfigureAwait(false);
 
+    /// <inheritdoc/>
+    /// <remarks>The keys show whole batches and transactions.</remarks>
     public IAsyncEnumerable<KeyValueEntry> ListAsync(string prefix, byte[]? after, CancellationToken cancellationToken)
     {
         var keys = KeyInterval.OfPrefix(prefix);
@@ -27,7 +29,7 @@ internal sealed class ClientKeyspace(MultiDcKeyspace keyspace, int? countLimit =
             keys = KeyInterval.Between((byte[])[.. after, 0], keys.Before);
         }
 
-        return keyspace.Client.ScanWithoutValuesAsync(keyspace.Name, keys, cancellationToken);
+        return keyspace.Client.ScanSparselyAsync(keyspace.Name, keys, valuesOnlyOf: null, cancellationToken);
     }
 
     public Task<ShardPage> ReadShardAsync(ShardPageRequest request, CancellationToken cancellationToken) =>
@@ -37,7 +39,8 @@ internal sealed class ClientKeyspace(MultiDcKeyspace keyspace, int? countLimit =
     {
         if (countLimit is { } limit)
         {
-            return await ListAsync(prefix, null, cancellationToken).Take(limit).LongCountAsync(cancellationToken).ConfigureAwait(false);
+            return await keyspace.Client.ScanWithoutValuesAsync(keyspace.Name, KeyInterval.OfPrefix(prefix), cancellationToken)
+                .Take(limit).LongCountAsync(cancellationToken).ConfigureAwait(false);
         }
 
         return await keyspace.CountAsync(prefix, cancellationToken).ConfigureAwait(false);

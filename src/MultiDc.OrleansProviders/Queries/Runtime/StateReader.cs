@@ -66,6 +66,34 @@ internal sealed class StateReader(MultiDcKeyspace keyspace, StateClass states, F
         }
     }
 
+    /// <summary>The wanted states in a complete scan. Large ones are put together from its entries, so they are not newer.</summary>
+    public async IAsyncEnumerable<ReadState> DecodeWithPartsAsync(
+        IAsyncEnumerable<KeyValueEntry> entries, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        await using var scan = entries.GetAsyncEnumerator(cancellationToken);
+        var hasMore = await scan.MoveNextAsync().ConfigureAwait(false);
+        while (hasMore)
+        {
+            var entry = scan.Current;
+            var tag = states.TagOf(entry);
+            var parts = tag is not null && LargeState.In(entry) is { } large ? new ScannedState(states.KeyOf(tag), large) : null;
+            hasMore = await scan.MoveNextAsync().ConfigureAwait(false);
+            while (hasMore && parts is not null && scan.Current.Key.Span.StartsWith(entry.Key.Span))
+            {
+                parts.Add(scan.Current);
+                hasMore = await scan.MoveNextAsync().ConfigureAwait(false);
+            }
+
+            if (tag is not null)
+            {
+                // Reading a damaged state again reports what is wrong with it.
+                yield return parts?.FindContent() is { } content
+                    ? Decode(new(tag, states.KeyOf(tag), entry.ModifyRevision.Value), content)
+                    : await DecodeAsync(tag, entry, cancellationToken).ConfigureAwait(false);
+            }
+        }
+    }
+
     /// <summary>Reads a few megabytes of keys concurrently. The parts of large states are read one state at a time.</summary>
     public async IAsyncEnumerable<ReadState> ReadAsync(
         IReadOnlyList<string> tags, [EnumeratorCancellation] CancellationToken cancellationToken)
