@@ -25,6 +25,7 @@ usage: costs.sh TRIAL [OPTION...]      as root; measures with and without someth
 
   --rounds N     turns of each kind; default: 5
   --megabytes N  the size of the keyspace, for backup; default: 5000. The disk needs five times as much
+  --brief        for continuous: shorter warm-ups, so that three rounds take less than three minutes
   --no-build     use what is built
 
 Each trial starts its datacenters with infra/local/local.sh, which installs what is missing, and takes them down again. Each turn is
@@ -35,10 +36,11 @@ exit codes: 0 measured; 64 wrong option; 70 something did not start, or an opera
 END
 }
 
-trial= rounds=5 megabytes=5000 build=()
+trial= rounds=5 megabytes=5000 build=() first_warm_up=25 turn_warm_up=5
 while [ $# -gt 0 ]; do
     case $1 in
         --help | -h) usage && exit 0 ;;
+        --brief) first_warm_up=15 turn_warm_up=2 ;;
         --no-build) build=(--no-build) ;;
         --rounds | --megabytes)
             [[ ${2:-} =~ ^[1-9][0-9]{0,5}$ ]] || die $wrong_usage "$1 needs a whole number from 1 to 999999"
@@ -183,13 +185,13 @@ continuous() {
     up_on_loopback with --silos 1 "${leaders_in_dc1[@]}" --set "MultiDc:Backup:To=$address" --set "MultiDc:Backup:KeyFiles:0=$key"
     for system in "${order[@]}"; do
         say "$system: warming up"
-        bench put --clients 256 --warm-up 0 --seconds 25 >/dev/null
+        bench put --clients 256 --warm-up 0 --seconds "$first_warm_up" >/dev/null
     done
 
     for round in $(seq "$rounds"); do
         for system in "${order[@]}"; do
             # With the default settings, each turn includes one restore point.
-            turn "$system" put --no-load --clients 256 --warm-up 5 --seconds 10
+            turn "$system" put --no-load --clients 256 --warm-up "$turn_warm_up" --seconds 10
         done
         order=("${order[1]}" "${order[0]}")
     done

@@ -12,7 +12,12 @@ namespace MultiDc.Testing.Snapshots;
 /// </summary>
 public sealed class SnapshotBank : IAsyncDisposable
 {
-    private const int Keys = 1_000;
+    /// <summary>The number of keys.</summary>
+    public const int Keys = 1_000;
+
+    /// <summary>The sum of their values.</summary>
+    public const long Total = Accounts * Deposit;
+
     private const int Writers = 8;
     private const int Accounts = Keys - Writers;
     private const int Deposit = 100;
@@ -118,7 +123,7 @@ public sealed class SnapshotBank : IAsyncDisposable
     {
         var keys = entries.Select(static entry => entry.KeyText()).ToArray();
         var total = entries.Sum(static entry => long.Parse(entry.Value.Span, CultureInfo.InvariantCulture));
-        Assert.Equal((Keys, Accounts * Deposit), (keys.Length, total));
+        Assert.Equal((Keys, Total), (keys.Length, total));
         Assert.Equal(keys.Order(StringComparer.Ordinal), keys);
     }
 
