@@ -73,21 +73,6 @@ public sealed partial class MultiDcTestCluster
     /// <summary>A client that does not reach the ring at the moment knows the replicas of the ring's own shard only.</summary>
     internal bool IsComplete(IReadOnlyList<ReplicaStatus> all) => all.Count >= (Options.ShardCount + 1) * Options.Datacenters.Count;
 
-    // Each datacenter learns of it in its own time.
-    private async Task TurnTransactionsOnAsync()
-    {
-        await WaitAsync(
-            "transactions are turned on", () => Client.AlterKeyspaceAsync("default", new() { TurnsTransactionsOn = true }),
-            static result => result is Applied, static result => $"{result}");
-        foreach (var (datacenter, client) in Clients)
-        {
-            await WaitAsync(
-                $"{datacenter} knows of the transactions", () => client.GetRingAsync(),
-                static ring => ring is not null && ring.TryGetKeyspace("default", out var found) && found.HasTransactions,
-                static ring => $"ring {ring?.Version}");
-        }
-    }
-
     // The client that sees the most.
     private Client.IMultiDcClient Observer => Clients.MinBy(client => Network.CountCuts(client.Key)).Value;
 }

@@ -94,11 +94,6 @@ public sealed partial class MultiDcTestCluster : IAsyncDisposable
         try
         {
             await cluster.DeployAsync();
-            if (cluster.Options.Transactions)
-            {
-                await cluster.TurnTransactionsOnAsync();
-            }
-
             return cluster;
         }
         catch
@@ -149,7 +144,7 @@ public sealed partial class MultiDcTestCluster : IAsyncDisposable
     {
         options.SiloKey = OrleansId;
         ConfigureTopology(options, datacenter);
-        options.Keyspaces.Add(new() { Name = "default", ShardCount = Options.ShardCount });
+        options.Keyspaces.Add(new() { Name = "default", ShardCount = Options.ShardCount, HasTransactions = Options.Transactions });
         options.RingRefreshPeriod = Options.RingRefreshPeriod;
         options.FoundingDelay = TimeSpan.Zero;
         options.ReplaceLostStores = Options.ReplaceLostStores;

@@ -12,8 +12,8 @@ internal static class AppCommand
         Create the keyspaces, permissions, certificates and settings of an Orleans application that calls UseMultiDcApplication.
 
         The silos run as the user NAME. A web tier runs as web@NAME, which can call grains and use the ASP.NET Core features, but cannot
-        read or write grain state. The keyspaces for state and reminders get transactions, which cannot be turned off again. Existing
-        keyspaces and files stay as they are, so you can repeat the command after an interruption or an upgrade to add what is missing.
+        read or write grain state. Existing keyspaces and files stay as they are, so you can repeat the command after an interruption or an
+        upgrade to add what is missing.
         """;
 
     public static Command Create(Surroundings surroundings) =>

@@ -174,21 +174,14 @@ internal sealed class ApplicationCreation(ClientWork work, ApplicationLayout lay
             throw Fail(failure);
         }
 
-        var lines = new List<string>();
-        if (keyspace.HasTransactions && keyspace.Name == layout.Keyspace)
+        if (await work.Client.GetRingAsync(cancellationToken).ConfigureAwait(false) is not { } ring
+            || !ring.TryGetKeyspace(keyspace.Name, out var created))
         {
-            lines.Add($"keyspace '{keyspace.Name}' has transactions, which cannot be turned off. They keep backups of streams consistent, "
-                + "so each restore point briefly pauses writes while streams are in use");
-        }
-
-        if (await work.Client.GetRingAsync(cancellationToken).ConfigureAwait(false) is { } ring
-            && ring.TryGetKeyspace(keyspace.Name, out var created))
-        {
-            lines.AddRange(KeyspaceCommand.DescribeCreated(created, keyspace.Purpose, work));
+            return;
         }
 
         // An absent datacenter would otherwise be reported for each keyspace.
-        foreach (var line in lines.Where(shown.Add))
+        foreach (var line in KeyspaceCommand.DescribeCreated(created, keyspace.Purpose, work).Where(shown.Add))
         {
             await notices.WriteLineAsync($"multidc: {line}").ConfigureAwait(false);
         }

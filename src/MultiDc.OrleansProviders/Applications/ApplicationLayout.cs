@@ -108,9 +108,7 @@ internal sealed record ApplicationLayout(string Name, string Keyspace, string Me
     {
         SurvivalGoal? goal = CountDatacenters(ring, client) >= DatacentersToSurvive ? SurvivalGoal.Datacenter : null;
         var state = new KeyspaceDescriptor(Keyspace, StateShards, default) { Survives = goal, HasFollowerCommits = true };
-
-        // With transactions, a backup captures streams and their consumers at the same moment, and likewise state and reminders.
-        yield return state with { Purpose = KeyspacePurpose.Application, HasTransactions = true };
+        yield return state with { Purpose = KeyspacePurpose.Application };
         if (HasSeparateReminders)
         {
             yield return new(ReminderKeyspace, ReminderShards, default)
@@ -118,7 +116,6 @@ internal sealed record ApplicationLayout(string Name, string Keyspace, string Me
                 Purpose = KeyspacePurpose.Application,
                 Survives = goal,
                 HasFollowerCommits = true,
-                HasTransactions = true,
             };
         }
 

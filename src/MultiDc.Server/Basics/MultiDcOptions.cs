@@ -239,4 +239,7 @@ public sealed class KeyspaceOptions
 
     /// <summary>Whether a follower in the client's datacenter may confirm writes, which saves a round trip. Default: false.</summary>
     public bool HasFollowerCommits { get; set; }
+
+    /// <summary>Whether a batch or transaction may write to several shards, if the silos create the keyspace. Default: true.</summary>
+    public bool HasTransactions { get; set; } = true;
 }

@@ -108,6 +108,7 @@ internal sealed partial class KeyspaceOrders(
                 new(configured.Name, configured.ShardCount, [.. links.FoundingDatacenters.Order()], links.Witnesses)
                 {
                     HasFollowerCommits = configured.HasFollowerCommits,
+                    HasTransactions = configured.HasTransactions,
                 });
             if ((isFirst ? KeyspaceAdmission.FindExcess(ring, keyspace) : FindRefusal(ring, keyspace)) is not { } refusal)
             {
@@ -149,7 +150,12 @@ internal sealed partial class KeyspaceOrders(
         {
             FirstIndex = FirstNumbers.IndexAt(ring, keyspace.FirstIndex, time.GetUtcNow()),
             LeaderPolicy = LeaderPolicyOf(keyspace, ring),
+            HasTransactions = GetsTransactions(keyspace, ring),
         });
+
+    /// <summary>True if a keyspace is created with transactions. The default does not apply to one that exists.</summary>
+    public static bool GetsTransactions(KeyspaceDescriptor keyspace, RingSnapshot ring) =>
+        keyspace.HasTransactions || !(keyspace.DeclinesTransactions || keyspace.HasRegisters || ring.TryGetKeyspace(keyspace.Name, out _));
 
     /// <summary>The policy with which a keyspace is created. One that exists keeps its own.</summary>
     public static LeaderPolicy? LeaderPolicyOf(KeyspaceDescriptor keyspace, RingSnapshot ring) =>

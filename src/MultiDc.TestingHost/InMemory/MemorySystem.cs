@@ -120,6 +120,7 @@ internal sealed class MemorySystem : IDatacenterLinks, IRingGrain, ISystemGrain,
                 {
                     FirstIndex = FirstNumbers.IndexAt(ring, keyspace.FirstIndex, time.GetUtcNow()),
                     LeaderPolicy = KeyspaceOrders.LeaderPolicyOf(keyspace, ring),
+                    HasTransactions = KeyspaceOrders.GetsTransactions(keyspace, ring),
                 }));
         }
     }

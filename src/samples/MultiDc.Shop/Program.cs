@@ -22,7 +22,6 @@ else
 {
     // For development, the shop's own silo hosts MultiDc.
     builder.UseOrleans(static silo => silo.UseLocalhostClustering().UseMultiDc().UseMultiDcGlobalGrains());
-    builder.Services.AddHostedService<OwnKeyspace>();
 }
 
 builder.Services.AddShop();

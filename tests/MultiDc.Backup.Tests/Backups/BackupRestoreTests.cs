@@ -39,7 +39,7 @@ public sealed class BackupRestoreTests : IDisposable
         Assert.Equal(["Restoring backup 2026-12-22T14-00-00Z, with all writes before 2026-12-22 14:00:00.000 UTC"], restored.Notices);
         Assert.Equal("2026-12-22T14-00-00Z", restored.Backup.Id);
         Assert.Equal(new("orders", "orders", Written: 1001, Same: 0, Deleted: 0, Expired: 0), Assert.Single(restored.Keyspaces));
-        Assert.Equal(orders, (await system.ListKeyspacesAsync())!.Single() with { Incarnation = 0 });
+        Assert.Equal(orders with { HasTransactions = true }, (await system.ListKeyspacesAsync())!.Single() with { Incarnation = 0 });
         Assert.Equal(before, system.StateOf("orders"));
     }
 

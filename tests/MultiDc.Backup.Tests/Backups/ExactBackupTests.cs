@@ -60,8 +60,8 @@ public sealed class ExactBackupTests : IDisposable
     {
         await CreateAsync(Bank);
         await backups.CreateAsync();
-        await system.CreateKeyspaceAsync("empty", 3);
-        await system.CreateKeyspaceAsync(new KeyspaceDescriptor("own", 3, default) { MaxValueBytes = 100 });
+        await system.CreateKeyspaceAsync(Bank with { Name = "empty", HasTransactions = false });
+        await system.CreateKeyspaceAsync(Bank with { Name = "own", HasTransactions = false, MaxValueBytes = 100 });
 
         await backups.RestoreAsync(new() { NewName = "new" });
         await backups.RestoreAsync(new() { NewName = "empty" });

@@ -117,7 +117,9 @@ public sealed class KeyspaceCommandTests
             Assert.Contains("cannot be turned off", error);
         }
 
-        Assert.Equal([false, true], command.Client.Created.Select(static keyspace => keyspace.HasTransactions));
+        Assert.Equal(0, (await command.RunAsync("keyspace", "create", "c")).ExitCode);
+        Assert.Equal([false, true, false], command.Client.Created.Select(static keyspace => keyspace.HasTransactions));
+        Assert.Equal([true, false, false], command.Client.Created.Select(static keyspace => keyspace.DeclinesTransactions));
         Assert.Equal([false, true], command.Client.Altered.Select(static altered => altered.Change.TurnsTransactionsOn));
         Assert.Equal(
             """

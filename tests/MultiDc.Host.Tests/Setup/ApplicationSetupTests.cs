@@ -28,16 +28,15 @@ public sealed class ApplicationSetupTests(SetupCluster system) : IClassFixture<S
     [Fact]
     public async Task App_create_declares_both_keyspaces_and_can_be_repeated()
     {
-        var first = await RunAsync(0, "app", "create", "shop", "--folder", folder.Path);
+        await RunAsync(0, "app", "create", "shop", "--folder", folder.Path);
         var file = folder.File("apps/shop/dc1/multidc.json");
         await File.AppendAllTextAsync(file, "// edited");
         var second = await RunAsync(0, "app", "create", "shop", "--folder", folder.Path);
 
-        Assert.Contains("has transactions, which cannot be turned off", first);
         Assert.Contains(file, second);
         Assert.EndsWith("// edited", await File.ReadAllTextAsync(file));
         Assert.Equal(
-            [(KeyspacePurpose.Application, true, SurvivalGoal.Datacenter), (KeyspacePurpose.Membership, false, SurvivalGoal.Datacenter)],
+            [(KeyspacePurpose.Application, true, SurvivalGoal.Datacenter), (KeyspacePurpose.Membership, true, SurvivalGoal.Datacenter)],
             (await KeyspacesAsync("shop")).Select(static one => (one.Purpose!.Value, one.HasTransactions, one.Survives!.Value)));
         Assert.All(await KeyspacesAsync("shop"), static one => Assert.True(one.HasFollowerCommits));
         await RunAsync(0, "grains", "off", "shop");

@@ -20,6 +20,7 @@ public sealed class GatheredCluster : IAsyncLifetime, ICollectionFixture<Gathere
     public async Task InitializeAsync()
     {
         Cluster = await BriefCluster.StartAsync(new() { Transactions = true, ExtraSiloIn = ["dc2"] });
+        await Cluster.WaitUntilAllRunAsync();
         await AlterAsync(Default, new() { PreferredLeaders = [new("dc1")] });
         await UntilAsync(() => CountLeadersAsync(Default), static counts => counts is [8, 0, 0]);
     }

@@ -133,6 +133,23 @@ public sealed class KeyspaceCreationTests : ISiloTopology, IDisposable
     }
 
     [Fact]
+    public async Task New_keyspaces_of_Raft_shards_have_transactions_unless_these_are_declined()
+    {
+        KeyspaceDescriptor[] wanted =
+        [
+            new("new", 2, []), new("declined", 2, []) { HasTransactions = false }, KeyspaceDescriptor.OfRegisters("flags"), Old,
+        ];
+        foreach (var keyspace in wanted.Concat(wanted))
+        {
+            Assert.IsType<Applied>(await orders.CreateAsync(keyspace, ChangeAsync));
+        }
+
+        ring = orders.WithConfigured(ring);
+        await orders.ResetAsync("declined", new(ring.Keyspaces.Max(static one => one.FirstIndex)), ChangeWithoutAnswerAsync);
+        Assert.Equal(["configured", "new"], ring.Keyspaces.Where(static one => one.HasTransactions).Select(static one => one.Name));
+    }
+
+    [Fact]
     public async Task Transactions_outlast_a_reset()
     {
         var turnOn = new KeyspaceChange { TurnsTransactionsOn = true };

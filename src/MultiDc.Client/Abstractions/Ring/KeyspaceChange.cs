@@ -82,6 +82,7 @@ public sealed record KeyspaceChange
         SplitAtBytes = SplitAtBytes is null ? keyspace.SplitAtBytes : SplitAtBytes == 0 ? null : SplitAtBytes,
         Survives = Survives ?? keyspace.Survives,
         HasTransactions = keyspace.HasTransactions || TurnsTransactionsOn,
+        DeclinesTransactions = keyspace.DeclinesTransactions,
         HasFollowerCommits = FollowerCommits ?? keyspace.HasFollowerCommits,
         Purpose = Purpose ?? keyspace.Purpose,
         Restore = RestoreAfter(keyspace.Restore),

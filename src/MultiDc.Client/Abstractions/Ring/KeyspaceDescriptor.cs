@@ -49,6 +49,9 @@ public sealed partial record KeyspaceDescriptor(
     /// <summary>The greatest total size of a keyspace's split points in bytes.</summary>
     public const int MaxSplitBytes = 64 * 1024;
 
+    [Id(23)]
+    private readonly bool hasTransactions;
+
     [NonSerialized]
     private PlaceList? fullPlaces;
 
@@ -139,9 +142,21 @@ public sealed partial record KeyspaceDescriptor(
 
     /// <summary>
     /// True if a batch or transaction may write in several shards, see <see cref="TransactionLimits"/>. It can be turned on, but not off.
+    /// A new keyspace of Raft shards gets them unless you set this to false.
     /// </summary>
-    [Id(23)]
-    public bool HasTransactions { get; init; }
+    public bool HasTransactions
+    {
+        get => hasTransactions;
+        init
+        {
+            hasTransactions = value;
+            DeclinesTransactions = !value;
+        }
+    }
+
+    /// <summary>True if <see cref="HasTransactions"/> was set to false, instead of being left out. Equality ignores it.</summary>
+    [Id(32)]
+    internal bool DeclinesTransactions { get; init; }
 
     /// <summary>
     /// True if a follower in the client's datacenter confirms a write as soon as it and the leader have it on disk, which saves a round

@@ -62,7 +62,7 @@ internal static class KeyspaceCommand
             var keyspace = parsed.GetResult(splits) is { Implicit: false }
                 ? KeyspaceDescriptor.OfRanges(parsed.GetRequiredValue(name), parsed.GetValue(splits) ?? [])
                 : new KeyspaceDescriptor(parsed.GetRequiredValue(name), parsed.GetValue(shards) ?? (hasRegisters ? 1 : 8), default);
-            keyspace = keyspace with { HasRegisters = hasRegisters };
+            keyspace = keyspace with { HasRegisters = hasRegisters, DeclinesTransactions = policy.SaysTransactionsOff(parsed) };
             if (parsed.GetValue(replicas) is { Length: > 0 } counts)
             {
                 keyspace = keyspace with { Datacenters = [.. counts.Select(static at => at.Datacenter)], Replicas = [.. counts.Select(static at => at.Count)] };
@@ -513,8 +513,8 @@ internal static class KeyspaceCommand
 
         private readonly Option<string?> transactions = new("--transactions")
         {
-            Description = $"Set to 'on' to let a batch or transaction write to up to {TransactionLimits.MaxShards} shards. Transactions "
-                + "are off in a new keyspace. You can turn them on later, but you cannot turn them off again.",
+            Description = $"With 'on', a batch or transaction can write to up to {TransactionLimits.MaxShards} shards. A new keyspace has "
+                + "'on' unless you specify 'off'. You can turn transactions on later, but you cannot turn them off.",
         };
 
         private readonly Option<string?> followerCommits = new("--follower-commits")
