@@ -124,8 +124,10 @@ internal sealed partial class RunningReplica(
             fromOne.ForgetIdle();
         }
 
+        // Otherwise a witness of a busy shard would always be counting, and notice only after minutes that it was replaced.
         var status = pump.Status;
-        checksWithoutLeader = status.IsQuiesced || HasLeader(status) ? 0 : checksWithoutLeader + 1;
+        var isLedWitness = status.Configuration.IsWitness(self.Id) && status.HeardLeader is not null;
+        checksWithoutLeader = status.IsQuiesced || HasLeader(status) || isLedWitness ? 0 : checksWithoutLeader + 1;
 
         // An ordinary election is over by then. If the group has lost its majority, asking more often would not help.
         if (!status.IsQuiesced && (!status.Configuration.Contains(self.Id) || checksWithoutLeader == 5 || checksWithoutLeader % 150 == 149))
