@@ -12,8 +12,14 @@ internal sealed class ThreeDatacenters : IAsyncDisposable
     private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("multidc-upgrade-");
     private readonly Dictionary<string, IMultiDcConnection> clients = [];
     private readonly SiloLauncher silos;
+    private readonly bool hasWitness;
 
-    public ThreeDatacenters() => silos = new(folder.FullName, "upgrade", ["dc1", "dc2", "dc3"]);
+    /// <param name="hasWitness">True makes dc3 a witness, with a second silo that <see cref="StartSpareWitnessAsync"/> starts.</param>
+    public ThreeDatacenters(bool hasWitness = false)
+    {
+        this.hasWitness = hasWitness;
+        silos = new(folder.FullName, "upgrade", hasWitness ? ["dc1", "dc2", "dc3", "dc3"] : ["dc1", "dc2", "dc3"]);
+    }
 
     /// <summary>Whether dc3 serves Consul's API.</summary>
     public bool ServesConsul { get; init; }
@@ -48,6 +54,11 @@ internal sealed class ThreeDatacenters : IAsyncDisposable
                     json["Silo"]!["Postgres"] = postgres;
                 }
 
+                if (hasWitness)
+                {
+                    json["MultiDc"]!["Datacenters"]![2]!["Witness"] = true;
+                }
+
                 if (WritesBackups)
                 {
                     json["MultiDc"]!["Backup"] = new JsonObject
@@ -59,8 +70,10 @@ internal sealed class ThreeDatacenters : IAsyncDisposable
                 }
             },
             static client => client["MultiDc"]!["DefaultTimeout"] = "00:01:00");
-        await Task.WhenAll(silos.Silos.Select(silo => StartAsync(silo, release)));
+        await Task.WhenAll(silos.Silos.Where(static silo => silo.Number == 1).Select(silo => StartAsync(silo, release)));
     }
+
+    public Task StartSpareWitnessAsync(Release release) => StartAsync(silos["dc3", 2], release);
 
     /// <summary>Stops a datacenter's silo as an operator does and starts one of another release on its store.</summary>
     public async Task ReplaceAsync(string datacenter, Release release)
@@ -94,21 +107,7 @@ internal sealed class ThreeDatacenters : IAsyncDisposable
         release.Command([.. command, "--config", ClientConfigurationOf(datacenter), "--timeout", "60"]).RunAsync();
 
     /// <summary>Waits until the datacenter's present silo has said this, and returns the rest of that line.</summary>
-    public async Task<string> HearAsync(string datacenter, string text)
-    {
-        var silo = silos[datacenter];
-        using var limit = new CancellationTokenSource(Until.Limit);
-        try
-        {
-            await silo.HearAsync(text, limit.Token);
-        }
-        catch (OperationCanceledException)
-        {
-            Assert.Fail($"{datacenter} never said '{text}':\n{silo.ReadLog()}");
-        }
-
-        return silo.ReadLog().Split(text)[1].Split('\n')[0];
-    }
+    public Task<string> HearAsync(string datacenter, string text) => HearAsync(silos[datacenter], text);
 
     /// <summary>Kills the silos and deletes what they stored. A failed test leaves that for examination.</summary>
     public async Task DeleteAsync()
@@ -132,10 +131,25 @@ internal sealed class ThreeDatacenters : IAsyncDisposable
         return server.ConnectionString(await server.CreateDatabaseAsync());
     }
 
+    private static async Task<string> HearAsync(SiloProcess silo, string text)
+    {
+        using var limit = new CancellationTokenSource(Until.Limit);
+        try
+        {
+            await silo.HearAsync(text, limit.Token);
+        }
+        catch (OperationCanceledException)
+        {
+            Assert.Fail($"{silo.Name} never said '{text}':\n{silo.ReadLog()}");
+        }
+
+        return silo.ReadLog().Split(text)[1].Split('\n')[0];
+    }
+
     private Task<string> StartAsync(SiloProcess silo, Release release)
     {
         string[] consul = ServesConsul && silo.Datacenter == "dc3" ? ["--consul", "127.0.0.1:0"] : [];
         silo.Start(["dotnet", release.Silo, "run", .. consul, "--config"]);
-        return HearAsync(silo.Datacenter, "serves on gateway");
+        return HearAsync(silo, "serves on gateway");
     }
 }

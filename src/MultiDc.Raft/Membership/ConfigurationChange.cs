@@ -21,8 +21,8 @@ internal enum ConfigurationChangeKind
 
     /// <summary>
     /// <see cref="AddWitness"/> for a replica that was no learner. Until it has stored a configuration it votes for nobody, so one lost
-    /// voter can leave the group without a leader. It is only for groups with replicas of release 0.6.0, which cannot read the
-    /// configuration that <see cref="AddWitnessLearner"/> makes.
+    /// voter can leave the group without a leader. It is only for replacing a lost witness beside replicas of release 0.6.0, which
+    /// cannot read the configuration that <see cref="AddWitnessLearner"/> makes.
     /// </summary>
     AddWitnessAtOnce,
 }

@@ -3,6 +3,7 @@ using MultiDc.Ring;
 using MultiDc.Routing.Links;
 using MultiDc.Server.Basics;
 using MultiDc.Server.Replicas.Placement;
+using MultiDc.Server.Replicas.Replacements;
 using MultiDc.Server.Ring;
 
 namespace MultiDc.Server.Control;
@@ -16,6 +17,10 @@ internal sealed class ReplicaMover(
     SiloAuthenticator gate, SiloJournal journal, TimeProvider time)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+
+    /// <summary>Why no replica of this datacenter may begin a move now. Null if they may.</summary>
+    public string? FindObstacle(RingSnapshot ring) =>
+        links.Witnesses.Contains(links.Local) ? WitnessMoves.FindObstacle(ring.Members) : null;
 
     /// <summary>Begins a move. It is safe to repeat the call.</summary>
     /// <param name="seat">The replica.</param>
@@ -53,6 +58,11 @@ internal sealed class ReplicaMover(
             if (home.StoreId == store)
             {
                 return new(null, false);
+            }
+
+            if (FindObstacle(ring) is { } obstacle)
+            {
+                return Refuse(RejectionReason.PreconditionFailed, obstacle);
             }
 
             var others = places.Where(place => place.Datacenter == seat.Datacenter && place != seat.Place)

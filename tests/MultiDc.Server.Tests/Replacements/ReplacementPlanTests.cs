@@ -187,6 +187,13 @@ public sealed class ReplacementPlanTests
     }
 
     [Fact]
+    public void A_witness_begins_no_move_beside_a_silo_of_the_previous_release()
+    {
+        Assert.Contains($"silo old in {C}", WitnessMoves.FindObstacle([Upgraded, NotUpgraded]));
+        Assert.Null(WitnessMoves.FindObstacle([Upgraded]));
+    }
+
+    [Fact]
     public void A_witness_waits_while_the_silos_are_unknown_or_it_could_only_be_a_learner_beside_an_old_one()
     {
         var unknown = ReplacementPlan.Next(Founded with { Witnesses = [Old] }, true, Replica, Next, isWitness: true, []);

@@ -331,6 +331,11 @@ internal sealed partial class Balancer(
         while (true)
         {
             var plan = BalancePlan.For(ToDatacenter(view, heldUp), view.Settings.MovesAtOnce);
+            if (plan.Next.Count > 0 && mover.FindObstacle(view.Ring) is { } obstacle)
+            {
+                return plan with { Next = [], Later = plan.Next.Count + plan.Later, Stuck = [obstacle, .. plan.Stuck] };
+            }
+
             var found = (await Task.WhenAll(plan.Next.Select(async move => (move.Seat, Problem: await FindProblemAsync(view, move.Seat)))))
                 .Where(static one => one.Problem).Select(static one => one.Seat).ToArray();
             if (found.Length == 0)

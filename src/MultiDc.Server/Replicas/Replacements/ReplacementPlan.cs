@@ -15,9 +15,6 @@ internal sealed record ReplacementPlan(IReadOnlyList<ConfigurationChange> Change
     /// <summary>True if a later member has the vote of the replica's seat.</summary>
     public bool IsOutdated { get; private init; }
 
-    // Release 0.6.0 cannot read a configuration in which a witness is a learner.
-    private const int ProtocolWithWitnessLearners = 7;
-
     private static readonly ReplacementPlan Wait = new([], false);
     private static readonly ReplacementPlan Settled = new([], true);
     private static readonly ReplacementPlan Outdated = new([], false) { IsOutdated = true };
@@ -74,8 +71,9 @@ internal sealed record ReplacementPlan(IReadOnlyList<ConfigurationChange> Change
             return Wait;
         }
 
-        // This cannot wait for the end of the upgrade, which may need the witness first: to be safe, or to drain the last old silo.
-        if (isWitness && silos.Any(static silo => silo.Protocol < ProtocolWithWitnessLearners))
+        // Moves do not begin now, but a lost witness cannot wait: without it, no old silo could be restarted. Its loss was the one that the
+        // shard survives, so this step adds no risk.
+        if (isWitness && silos.Any(WitnessMoves.IsTooOld))
         {
             return takesVoteOver ? new([Add(ConfigurationChangeKind.AddWitnessAtOnce), .. removals], false) : Wait;
         }
