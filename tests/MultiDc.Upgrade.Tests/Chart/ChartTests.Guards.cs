@@ -47,11 +47,18 @@ public sealed partial class ChartTests
         const string Space = "rendered";
         await plane.CreateNamespaceAsync(Space);
         (await ApplyAsync(Space, "")).EnsureSuccess();
+        await ScheduledAsync(Space, 3);
 
         // The API server needs a moment to load a new policy.
         await Until.SeenAsync(
             () => ApplyAsync(Space, SixSilos, "--dry-run=server"), static result => result.Error.Contains("several silos need Redis"));
         (await ApplyAsync(Space, Redis)).EnsureSuccess();
+        AssertRefused("several silos need Redis", await ApplyAsync(Space, SixSilos));
+        foreach (var datacenter in ControlPlane.Datacenters)
+        {
+            await ReplacePodAsync(Space, $"multidc-{datacenter}-0");
+        }
+
         (await ApplyAsync(Space, SixSilos)).EnsureSuccess();
         AssertRefused("set allowScaleDown=west:1", await ApplyAsync(Space, Redis));
         Assert.Equal("2 2 2", await ReplicasAsync(Space));

@@ -145,6 +145,38 @@ public sealed partial class ChartTests
     }
 
     [Fact]
+    public async Task One_of_three_clusters_keeps_its_old_silo_while_another_datacenter_is_down()
+    {
+        const string Space = "unseen";
+        await plane.InstallAsync(Space, plane.ClusterValues, "--set", "only=west,image.tag=old");
+        await using var pods = new SimulatedPods(plane, Space);
+        await pods.UntilImagesAsync("old");
+        var west = Assert.Single(await plane.SilosAsync(Space));
+        await using var upgrade = plane.Tool(
+            "helm", "upgrade", "multidc", ControlPlane.ChartFolder, "--namespace", Space, "--reuse-values", "--timeout=10m", Unchecked,
+            "--set", $"{WithJob},image.tag=bad").Start();
+
+        // It is always the turn of west. Its silo knows that east is down, but its readiness does not show that yet.
+        cluster.Answer = (HttpStatusCode.ServiceUnavailable, "not safe\n");
+        var runner = await JobPodAsync(Space, null);
+        await using var job = (await ScriptOfAsync(runner, "BASH_FUNC_date%%=() { echo 95; }")).Start();
+        await UntilLoggedAsync(job, "a link is at risk");
+        cluster.Answer = (HttpStatusCode.Forbidden, "");
+        await UntilLoggedAsync(job, "cannot be checked");
+        await plane.ReportAsync(west, "Running", isReady: false);
+        await UntilLoggedAsync(job, "not all of the 1 silos are ready");
+
+        // With its old image, it may recover.
+        await ReportWaitingAsync(west, "CrashLoopBackOff");
+        await UntilLoggedAsync(job, "may have failed in another cluster");
+        Assert.Null(Assert.Single(await plane.SilosAsync(Space)).DeletionTimestamp());
+
+        // A run that finds it broken brings the fix, as a rollback does.
+        await using var next = (await ScriptOfAsync(runner)).Start();
+        await next.WaitForLineAsync("deleted multidc-west-0");
+    }
+
+    [Fact]
     public async Task No_silo_is_evicted_while_a_link_is_at_risk_unless_the_values_say_so()
     {
         const string Space = "links";
@@ -210,15 +242,21 @@ public sealed partial class ChartTests
         await using var job = (await ScriptOfAsync(await StartJobAsync(Space, "image.tag=new,rollout.pauseSeconds=6", null))).Start();
         await job.WaitForLineAsync("the API server cannot reach multidc-east-0");
         cluster.Answer = (HttpStatusCode.ServiceUnavailable, "not safe\n");
-        await UntilLoggedAsync("a link is at risk");
+        await UntilLoggedAsync(job, "a link is at risk");
 
         // A silo has answered, so there is no firewall.
         cluster.Answer = null;
-        await UntilLoggedAsync("the links of multidc-east-0 cannot be checked");
-
-        async Task UntilLoggedAsync(string text) => Assert.DoesNotContain(
-            "evicted", await Until.SeenAsync(() => Task.FromResult(job.All), log => log.Contains(text) || log.Contains("evicted")));
+        await UntilLoggedAsync(job, "the links of multidc-east-0 cannot be checked");
     }
+
+    private static async Task UntilLoggedAsync(RunningProcess job, string text)
+    {
+        var log = await Until.SeenAsync(() => Task.FromResult(job.All), log => log.Contains(text) || Removal().IsMatch(log));
+        Assert.DoesNotMatch(Removal(), log);
+    }
+
+    [GeneratedRegex("(evicted|deleted) multidc-")]
+    private static partial Regex Removal();
 
     [GeneratedRegex(@"rollout\.ignoreLinks=change-\w+")]
     private static partial Regex LinkPermission();

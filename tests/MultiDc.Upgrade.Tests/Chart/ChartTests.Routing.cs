@@ -63,23 +63,44 @@ public sealed partial class ChartTests
     {
         const string Space = "too-early";
         await plane.CreateNamespaceAsync(Space);
-        (await ApplyAsync(Space, "")).EnsureSuccess();
+        (await ApplyAsync(Space, "admissionPolicy=false")).EnsureSuccess();
         await ScheduledAsync(Space, 3);
-        await Until.SeenAsync(
-            () => ApplyAsync(Space, SixSilos, "--dry-run=server"), static result => result.Error.Contains("several silos need Redis"));
 
-        // kubectl applies the Services although the StatefulSets are refused.
-        AssertRefused("several silos need Redis", await ApplyAsync(Space, SixSilos));
-        Assert.Equal("multidc-east-0", await SelectedAsync(Space, "multidc-east"));
-
-        // The policy cannot see that the pod has not been replaced. The new silo must not take it out.
-        (await ApplyAsync(Space, Redis)).EnsureSuccess();
-        (await ApplyAsync(Space, SixSilos)).EnsureSuccess();
+        // Without the policy, nothing sees that the pod has not been replaced. The new silo must not take it out.
+        (await ApplyAsync(Space, $"{SixSilos},admissionPolicy=false")).EnsureSuccess();
         var added = (await ScheduledAsync(Space, 6)).Single(static pod => pod.Name() == "multidc-east-1");
         Assert.Equal("multidc-east-0 multidc-east-1", await SelectedAsync(Space, "multidc-east"));
         var selector = added.Spec.Containers[0].Env.Single(static variable => variable.Name == "MULTIDC_POD_SELECTOR").Value;
         var managed = await plane.Api.CoreV1.ListNamespacedPodAsync(Space, labelSelector: selector);
         Assert.Equal("multidc-east-1", Assert.Single(managed.Items).Name());
+    }
+
+    [EarlierReleaseFact]
+    public async Task A_pod_of_the_previous_chart_stays_in_its_Services_and_alone_until_it_has_Redis()
+    {
+        const string Space = "previous-single";
+        const string Balanced = "loadBalancer.enabled=true";
+        await plane.CreateNamespaceAsync(Space);
+        var rendered = await plane.RunAsync(
+            "helm", "template", "multidc", await PreviousChartAsync(), "-n", Space, "-f", plane.ZoneValues, "--set", Balanced,
+            "--skip-tests");
+        (await KubectlAsync("apply", Space, [rendered])).EnsureSuccess();
+        await ScheduledAsync(Space, 3);
+        (await ApplyAsync(Space, $"{Redis},{Balanced}")).EnsureSuccess();
+        await Until.SeenAsync(
+            () => ApplyAsync(Space, SixSilos, "--dry-run=server"), static result => result.Error.Contains("several silos need Redis"));
+
+        // kubectl continues after a refusal, so each object needs its own.
+        await ReplacePodAsync(Space, "multidc-west-0");
+        AssertRefused("replace the pod multidc-east-0", await ApplyAsync(Space, $"{SixSilos},{Balanced}"));
+        Assert.Equal("1 1 2", await ReplicasAsync(Space));
+        Assert.Equal("multidc-east-0", await SelectedAsync(Space, "multidc-east"));
+        Assert.Equal("multidc-east-0", await SelectedAsync(Space, "multidc-east-gateway"));
+
+        await ReplacePodAsync(Space, "multidc-east-0");
+        await ReplacePodAsync(Space, "multidc-north-0");
+        (await ApplyAsync(Space, $"{SixSilos},{Balanced}")).EnsureSuccess();
+        await Until.SeenAsync(() => SelectedAsync(Space, "multidc-east"), static seen => seen == "multidc-east-0 multidc-east-1");
     }
 
     [Fact]
@@ -178,6 +199,16 @@ public sealed partial class ChartTests
         Task<ProcessResult> MayPatchAsync(string name) => plane.Tool(
             "kubectl", "auth", "can-i", "patch", $"pod/{name}", "--namespace", Space,
             $"--as=system:serviceaccount:{Space}:{pod.Spec.ServiceAccountName}").RunAsync();
+    }
+
+    private async Task ReplacePodAsync(string space, string name)
+    {
+        // The successor must get the latest values.
+        await Until.SeenAsync(
+            () => plane.Api.AppsV1.ListNamespacedStatefulSetAsync(space),
+            static sets => sets.Items.All(static set => set.Status.ObservedGeneration == set.Metadata.Generation));
+        var former = await plane.Api.CoreV1.DeleteNamespacedPodAsync(name, space, gracePeriodSeconds: 0);
+        await Until.SeenAsync(() => plane.SilosAsync(space), pods => pods.Any(pod => pod.Name() == name && pod.Uid() != former.Uid()));
     }
 
     private async Task<string> SelectedAsync(string space, string service)

@@ -160,6 +160,7 @@ find_failure() {
 #   present         the number of pods that are not being deleted
 #   unproven        the pods that are being deleted, or have the current revision and have not started
 #   unready_updated the pods that have the current revision and are not ready
+#   ready_updated   those that are ready
 #   unstarted       the UIDs of the outdated pods that have not started
 #   next            an outdated pod, as arguments for evict
 #   stuck           the youngest outdated pod that has not started, as arguments for delete_stuck, and its UID. A rollout has stopped there
@@ -169,7 +170,7 @@ read_pods() {
     pods=$(list pods .metadata.{namespace,name,uid,resourceVersion,creationTimestamp,labels.controller-revision-hash,deletionTimestamp} \
         .status.phase '.status.conditions[?(@.type=="Ready")].status' '.status.conditions[?(@.type=="PodScheduled")].reason' \
         "$silo.started" "$silo.state.waiting.reason")
-    ready='' unready='' present=0 unproven='' unready_updated='' unstarted='' next=() stuck=()
+    ready='' unready='' present=0 unproven='' unready_updated='' ready_updated='' unstarted='' next=() stuck=()
     while IFS=, read -r cluster space pod uid version created revision deleted phase is_ready unscheduled started waiting; do
         [ -n "$pod" ] || continue
         if [ -n "$deleted" ]; then
@@ -180,7 +181,7 @@ read_pods() {
         if [ "$is_ready" = True ]; then ready+=" $uid"; else unready+=" $pod"; fi
         if [[ $revisions == *" $revision "* ]]; then
             [ "$started" = true ] || unproven+=" $pod"
-            [ "$is_ready" = True ] || unready_updated+=" $pod"
+            if [ "$is_ready" = True ]; then ready_updated+=" $pod"; else unready_updated+=" $pod"; fi
             continue
         fi
         [ ${#next[@]} -gt 0 ] || next=("$cluster" "$space" "$pod" "$uid")
@@ -195,12 +196,19 @@ read_pods() {
 
 # A silo that cannot start would block the change that fixes it. But that change may be bad too, so only one silo at a time gets it.
 replace_stuck() {
+    # The new values were not meant to fix a silo that has failed during the run.
+    local is_new_failure=false
+    [[ $unstarted_at_first == *" ${stuck[5]}"* ]] || is_new_failure=true
     if [ -n "$unproven" ] || [ $present -ne $wanted ]; then
         state="${stuck[2]} has not started, but is left alone until${unproven:- the missing pods} can start with the new values"
-    elif [ -n "$unready_updated" ] && [[ $unstarted_at_first != *" ${stuck[5]}"* ]]; then
-        # A silo can start and still never join. This one failed during the run, so the new values were not meant to fix it.
+    elif $is_new_failure && [ -n "$unready_updated" ]; then
+        # A silo can start and still never join.
         state="${stuck[2]} has stopped, but is left alone until$unready_updated can become ready with the new values"
         state+=". If they are right, run this again"
+    elif $is_new_failure && [ "$turns" -gt 1 ] && [ -z "$ready_updated" ]; then
+        # The pods of the other clusters cannot be seen, and a silo that is down cannot be asked about them.
+        state="${stuck[2]} has stopped, but is left alone, because the new values may have failed in another cluster"
+        state+=". If \"multidc status\" there shows that they work, delete this pod"
     elif [ -z "${stuck[4]}" ]; then
         state="waiting for ${stuck[2]} to start"
     else

@@ -1,6 +1,9 @@
 {{- /* kubectl runs no hooks and continues after an error, so only the API server can guard the output of "helm template". */}}
 
-{{- /* A policy's binding, and then the beginning of the policy. Takes "root" and "name". */}}
+{{- /*
+A policy's binding, and then the beginning of the policy. Takes "root" and "name". With "seesPods", the policy covers all objects of the
+release, and is checked once for each silo's pod, which it gets as "params".
+*/}}
 {{- define "multidc.policy" }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -12,6 +15,12 @@ metadata:
 spec:
   policyName: {{ .name }}
   validationActions: [Deny]
+  {{- if .seesPods }}
+  paramRef:
+    parameterNotFoundAction: Allow
+    selector:
+      matchLabels: {{- include "multidc.siloLabels" .root | nindent 8 }}
+  {{- end }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -22,11 +31,14 @@ metadata:
   annotations: { helm.sh/resource-policy: keep }
 spec:
   failurePolicy: Fail
+  {{- if .seesPods }}
+  paramKind: { apiVersion: v1, kind: Pod }
+  {{- end }}
   matchConstraints:
     namespaceSelector:
       matchLabels: { kubernetes.io/metadata.name: {{ quote .root.Release.Namespace }} }
     objectSelector:
-      matchLabels: {{- include "multidc.siloLabels" .root | nindent 8 }}
+      matchLabels: {{- include (ternary "multidc.siloLabels" "multidc.labels" (not .seesPods)) .root | nindent 8 }}
 {{- end }}
 
 {{- $mode := toString .Values.admissionPolicy }}
@@ -42,7 +54,6 @@ spec:
     - { name: before, expression: "oldObject.metadata.?annotations.orValue({})" }
     - { name: after, expression: "object.metadata.?annotations.orValue({})" }
     - { name: datacenter, expression: "oldObject.metadata.labels['multidc/datacenter']" }
-    - { name: podLabels, expression: oldObject.spec.template.metadata.labels }
     - { name: generation, expression: "string(oldObject.metadata.generation)" }
   # A forced apply answers the default reason, Invalid, by deleting the StatefulSet.
   validations:
@@ -54,11 +65,6 @@ spec:
       messageExpression: >-
         'this change removes silos of ' + variables.datacenter + '. If they are drained, set allowScaleDown='
         + variables.datacenter + ':' + string(object.spec.replicas)
-    - expression: >-
-        object.spec.replicas <= 1
-        || !('multidc/standalone' in variables.podLabels || variables.podLabels[?'multidc/clustering'].orValue('') == 'single')
-      reason: Forbidden
-      message: several silos need Redis. First set redisSecret and replace the silo, then add silos
     {{- range $key, $path := dict "clusterId" "clusterId" "zone" "zone" "witness" "witness" "store" "settings.Silo.Store" }}
     - expression: >-
         variables.before[?'multidc/{{ $key }}'].orValue('') == '' || variables.after[?'multidc/{{ $key }}'].orValue('') == ''
@@ -67,6 +73,32 @@ spec:
       message: >-
         {{ $path }} cannot change, because the volumes depend on it. See "Values that cannot change" in docs/operate/kubernetes.md
     {{- end }}
+
+{{- /*
+A silo without Redis forms a cluster of its own. The chart of release 0.6.0 marks its pod as "single", so the Services of several silos
+would also leave it out. kubectl would apply those even though their StatefulSet is refused.
+*/}}
+{{- include "multidc.policy" (dict "root" . "name" (print $name ".redis") "seesPods" true) }}
+    resourceRules:
+      - { apiGroups: [apps], apiVersions: [v1], operations: [UPDATE], resources: [statefulsets] }
+      - { apiGroups: [""], apiVersions: [v1], operations: [UPDATE], resources: [services] }
+  variables:
+    - { name: spec, expression: dyn(object).spec }
+    - { name: isService, expression: "request.kind.kind == 'Service'" }
+    - name: selector
+      expression: "variables.isService ? variables.spec.?selector.orValue({}) : variables.spec.selector.?matchLabels.orValue({})"
+    - { name: isOwnPod, expression: "variables.selector[?'multidc/datacenter'] == params.metadata.labels[?'multidc/datacenter']" }
+    - { name: isSingle, expression: "params.metadata.labels[?'multidc/clustering'].orValue('') == 'single'" }
+    - { name: lacksRedis, expression: "variables.isSingle || 'multidc/standalone' in params.metadata.labels" }
+    - { name: addsSilos, expression: "variables.spec.replicas > 1 && variables.spec.replicas > dyn(oldObject).spec.replicas" }
+  validations:
+    - expression: >-
+        !variables.isOwnPod
+        || !(variables.isService ? variables.isSingle && 'multidc/clustering' in variables.selector
+        : variables.lacksRedis && variables.addsSilos)
+      reason: Forbidden
+      messageExpression: >-
+        'several silos need Redis. First set redisSecret and replace the pod ' + params.metadata.name + ', then add silos'
 
 {{- /* A Role cannot limit a patch to one label. Without this policy, a silo could change the image of a pod. */}}
 {{- $users := list }}
