@@ -35,22 +35,8 @@ public sealed partial class AspirePublishTests
     [Fact]
     public async Task The_deployment_supplies_the_connection_string_and_publishing_needs_no_folder_or_port()
     {
-        using var folder = new TemporaryFolder();
-        folder.File("Program.cs", Program);
-        folder.File("host.csproj", $"""
-            <Project Sdk="Microsoft.NET.Sdk">
-              <PropertyGroup>
-                <OutputType>Exe</OutputType>
-                <TargetFramework>net11.0</TargetFramework>
-              </PropertyGroup>
-              <ItemGroup>
-                <AssemblyMetadata Include="AppHostProjectPath" Value="$(MSBuildProjectDirectory)" />
-                <PackageReference Include="Aspire.Hosting.Docker;Aspire.Hosting.Orleans" Version="17.0.0" />
-                <ProjectReference Include="{Repository.PathOf("src/MultiDc.Aspire.Hosting/MultiDc.Aspire.Hosting.csproj")}" />
-              </ItemGroup>
-            </Project>
-            """);
-        await RunAsync(TestProcess.Dotnet, "build", "-c", "Release", "--no-dependencies", "-nodeReuse:false");
+        using var host = new AppHostProject();
+        await host.BuildAsync(Program, "Aspire.Hosting.Docker");
 
         var manifest = await PublishManifestAsync("all");
         Assert.Equal(
@@ -68,29 +54,26 @@ public sealed partial class AspirePublishTests
         Assert.Equal("{store-dc2.connectionString}", $"{renamed["ConnectionStrings__multidc"]}");
 
         await PublishAsync("compose", "all", "--step", "publish", "--output-path", "compose");
-        var compose = await File.ReadAllTextAsync(folder.File("compose/docker-compose.yaml"));
+        var compose = await File.ReadAllTextAsync(host.File("compose/docker-compose.yaml"));
         Assert.Equal(["${MULTIDC}", "${MULTIDC}", "${MULTIDC_DC2}"], ConnectionString().Matches(compose).Select(static one => one.Value));
         Assert.DoesNotContain("127.0.0.1", compose);
         Assert.DoesNotContain("depends_on", compose);
-        Assert.Contains("MULTIDC=", await File.ReadAllLinesAsync(folder.File("compose/.env")));
-        Assert.False(Directory.Exists(folder.File("data")));
+        Assert.Contains("MULTIDC=", await File.ReadAllLinesAsync(host.File("compose/.env")));
+        Assert.False(Directory.Exists(host.File("data")));
 
         async Task<JsonObject> PublishManifestAsync(string projects)
         {
             await PublishAsync("manifest", projects, "--step", "publish-manifest", "--output-path", $"{projects}.json");
-            return JsonNode.Parse(await File.ReadAllTextAsync(folder.File($"{projects}.json")))!["resources"]!.AsObject();
+            return JsonNode.Parse(await File.ReadAllTextAsync(host.File($"{projects}.json")))!["resources"]!.AsObject();
         }
 
         // In an empty network namespace with no free port, any attempt to open one fails.
-        Task PublishAsync(params string[] arguments) => RunAsync(
+        Task PublishAsync(params string[] arguments) => host.RunAsync(
             "unshare",
             [
                 "--map-root-user", "--net", "sh", "-ec", "echo 1-65535 >/proc/sys/net/ipv4/ip_local_reserved_ports; exec \"$@\"", "sh",
-                TestProcess.Dotnet, "bin/Release/net11.0/host.dll", .. arguments, "--operation", "publish",
+                TestProcess.Dotnet, AppHostProject.Assembly, .. arguments, "--operation", "publish",
             ]);
-
-        async Task RunAsync(string program, params string[] arguments) =>
-            (await new TestProcess(program, arguments) { Folder = folder.Path }.RunAsync()).EnsureSuccess();
     }
 
     private static IEnumerable<string> ParametersOf(JsonObject manifest) =>

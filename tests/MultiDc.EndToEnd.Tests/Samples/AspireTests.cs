@@ -35,36 +35,16 @@ public sealed class AspireTests
     [Fact]
     public async Task An_app_host_runs_one_silo_or_three_datacenters_and_keeps_their_data()
     {
-        using var folder = new TemporaryFolder();
-        folder.File("Program.cs", Program);
-        folder.File("host.csproj", $"""
-            <Project Sdk="Microsoft.NET.Sdk">
-              <PropertyGroup>
-                <OutputType>Exe</OutputType>
-                <TargetFramework>net11.0</TargetFramework>
-                <ImplicitUsings>enable</ImplicitUsings>
-                <Path>$(Path):$(NetCoreRoot)</Path>
-              </PropertyGroup>
-              <ItemGroup>
-                <PackageReference Include="Aspire.Hosting.AppHost;Aspire.Hosting.Orleans" Version="17.0.0" />
-                <ProjectReference Include="{ProjectOf("Aspire.Hosting")};{ProjectOf("Client")}" IsAspireProjectResource="false" />
-              </ItemGroup>
-            </Project>
-            """);
-        await RunAsync("build", "-c", "Release", "--no-dependencies", "-nodeReuse:false");
+        using var host = new AppHostProject();
+        await host.BuildAsync(Program, "Aspire.Hosting.AppHost");
+        var command = Repository.PathOf("src/MultiDc.Host/bin/Release/net11.0/multidc");
         foreach (var (datacenters, starts) in new[] { (1, 1), (3, 1), (3, 2) })
         {
-            var output = await RunAsync(
-                "bin/Release/net11.0/host.dll", Repository.PathOf("src/MultiDc.Host/bin/Release/net11.0/multidc"), $"{datacenters}");
+            var output = await host.RunAsync(TestProcess.Dotnet, AppHostProject.Assembly, command, $"{datacenters}");
             Assert.Matches($"(?s)ProviderType=MultiDc\n.*console OK\n.*starts {starts}\n", output);
 
             // AspireSettingsTests in MultiDc.OrleansStreams.Tests starts silos and clients with these settings.
             Assert.Contains("\nOrleans__Streaming__events__ProviderType=MultiDc Orleans__Streaming__events__ServiceKey=multidc\n", output);
         }
-
-        static string ProjectOf(string name) => Repository.PathOf($"src/MultiDc.{name}/MultiDc.{name}.csproj");
-
-        async Task<string> RunAsync(params string[] arguments) =>
-            (await new TestProcess(TestProcess.Dotnet, arguments) { Folder = folder.Path }.RunAsync()).EnsureSuccess().Output;
     }
 }

@@ -23,6 +23,10 @@ public sealed class TemplateTests(ITestOutputHelper output)
 
         // The pipe stands in for the reader's terminal.
         await newcomer.FollowAsync([Command("mkfifo ~/input"), Command($"{steps[^1].Text} <> ~/input")]);
+
+        // The launcher builds, and starts six processes. That must not use up the patience of the browser's script.
+        await Poll.UntilAsync(
+            "dc1 listens", () => GetAsync($"{Site}/health"), static seen => seen is not null, static _ => "no reply", 2 * Patience);
         await Browser.LookAsync("template.mjs", Site, output, "launcher", newcomer.PathOf("input"));
 
         await newcomer.FollowAsync([Command("echo quit > ~/input; wait $!")]);
