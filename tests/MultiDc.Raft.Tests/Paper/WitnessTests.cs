@@ -277,7 +277,9 @@ public sealed class WitnessTests
         leader.Node.CompactTo(new LogIndex(2));
 
         // Its disk was lost and it comes back as another witness.
-        Assert.True(leader.Node.ProposeConfiguration([new(ConfigurationChangeKind.Remove, Id(3)), new(ConfigurationChangeKind.AddWitnessAtOnce, Id(4))], ConfigurationTransition.Auto).Accepted);
+        Assert.True(leader.Node.ProposeConfiguration(
+            [new(ConfigurationChangeKind.Remove, Id(3)), new(ConfigurationChangeKind.AddWitnessAtOnce, Id(4))],
+            ConfigurationTransition.Auto).Accepted);
         leader.Messages();
         leader.Step(leader.Accepted(2, leader.Node.LastEntry.Index.Value), leader.Accepted(3, leader.Node.LastEntry.Index.Value));
         leader.Step(new AppendRejected(Id(4), Id(1), leader.Node.Term, new LogIndex(3), EntryId.Zero));
@@ -325,7 +327,8 @@ public sealed class WitnessTests
         var leader = new Subject(size: 1);
         leader.Tick();
         leader.Messages();
-        var refused = leader.Node.ProposeConfiguration([new(ConfigurationChangeKind.AddWitnessAtOnce, Id(3))], ConfigurationTransition.Auto);
+        var refused = leader.Node.ProposeConfiguration(
+            [new(ConfigurationChangeKind.AddWitnessAtOnce, Id(3))], ConfigurationTransition.Auto);
         Assert.Equal(
             (ProposalRefusal.NotCaughtUp, "of the voters (1 3) only (1) are here and know the group, which is no majority"), (refused.Refusal, refused.Detail));
     }
@@ -341,11 +344,13 @@ public sealed class WitnessTests
         }
 
         // The old witness is gone for good. With it and the new one, which knows nothing yet, missing, two of four could elect nobody.
-        var refused = leader.Node.ProposeConfiguration([new(ConfigurationChangeKind.AddWitnessAtOnce, Id(4))], ConfigurationTransition.Auto);
+        var refused = leader.Node.ProposeConfiguration(
+            [new(ConfigurationChangeKind.AddWitnessAtOnce, Id(4))], ConfigurationTransition.Auto);
         Assert.Equal(
             (ProposalRefusal.NotCaughtUp, "of the voters (1 2 3 4) only (1 2) are here and know the group, which is no majority"), (refused.Refusal, refused.Detail));
         Assert.True(leader.Node.ProposeConfiguration(
-            [new(ConfigurationChangeKind.Remove, Id(3)), new(ConfigurationChangeKind.AddWitnessAtOnce, Id(4))], ConfigurationTransition.Auto).Accepted);
+            [new(ConfigurationChangeKind.Remove, Id(3)), new(ConfigurationChangeKind.AddWitnessAtOnce, Id(4))],
+            ConfigurationTransition.Auto).Accepted);
     }
 
     [Fact]
@@ -367,7 +372,8 @@ public sealed class WitnessTests
     public void A_voter_does_not_leave_to_a_witness_that_knows_no_configuration_yet()
     {
         var leader = new Subject(size: 2).LeadCommitted();
-        Assert.True(leader.Node.ProposeConfiguration([new(ConfigurationChangeKind.AddWitnessAtOnce, Id(3))], ConfigurationTransition.Auto).Accepted);
+        Assert.True(leader.Node.ProposeConfiguration(
+            [new(ConfigurationChangeKind.AddWitnessAtOnce, Id(3))], ConfigurationTransition.Auto).Accepted);
         leader.Messages();
         leader.Step(leader.Accepted(2, 2));
         leader.Messages();

@@ -9,8 +9,8 @@ public sealed class ConfigurationChangerTests
 {
     private const int Size = 8;
 
-    private static readonly Gen<ConfigurationChange> Change = Gen.Select(Gen.Int[0, 10], Gen.ULong[1, Size], Gen.ULong[0, 1]).Select((kind, id, told) =>
-        new ConfigurationChange(
+    private static readonly Gen<ConfigurationChange> Change = Gen.Select(Gen.Int[0, 10], Gen.ULong[1, Size], Gen.ULong[0, 1])
+        .Select((kind, id, told) => new ConfigurationChange(
             kind switch { < 4 => AddVoter, < 6 => AddLearner, < 7 => AddWitness, < 8 => AddWitnessLearner, _ => Remove },
             new ReplicaId(id),
             new DatacenterTag(told * (10 + id))));
@@ -100,7 +100,8 @@ public sealed class ConfigurationChangerTests
             : current.Learners.Contains(id) || current.LearnersNext.Contains(id));
         var learners = learning.Where(id => !outgoing.Contains(id)).ToImmutableArray();
         var members = voters.Union(outgoing).Union(learners).ToArray();
-        var witnesses = members.Where(id => last.TryGetValue(id, out var wish) && wish != Remove ? IsOfWitness(wish) : current.IsWitness(id));
+        var witnesses = members.Where(id =>
+            last.TryGetValue(id, out var wish) && wish != Remove ? IsOfWitness(wish) : current.IsWitness(id));
         var told = changes.Where(change => !leaves && change.Kind != Remove && change.Datacenter.Value != 0)
             .Select(change => KeyValuePair.Create(change.Replica, change.Datacenter));
         var wanted = GroupConfiguration.None with
@@ -123,7 +124,8 @@ public sealed class ConfigurationChangerTests
         var kinds = wishes.Select(change => change.Kind).ToArray();
         return current.Contains(wishes.Key)
             ? kinds.Any(kind => kind != Remove && IsOfWitness(kind) != current.IsWitness(wishes.Key))
-            : kinds.Zip(kinds.Skip(1)).Any(two => two.First != Remove && two.Second != Remove && IsOfWitness(two.First) != IsOfWitness(two.Second));
+            : kinds.Zip(kinds.Skip(1)).Any(two =>
+                two.First != Remove && two.Second != Remove && IsOfWitness(two.First) != IsOfWitness(two.Second));
     });
 
     private static bool IsOfWitness(ConfigurationChangeKind kind) => kind is AddWitness or AddWitnessLearner;
