@@ -68,7 +68,7 @@ internal sealed class DurableStreamProvider : IStreamProvider, IStreamSubscripti
     public ImplicitSubscriptions Implicit => field ??= new(services, Context.Logger);
 
     public StreamWaker Waker =>
-        field ??= new(Keyspace, Caller, Context, () => StreamWaker.SituationOf(Silo!.View, Silo.Lease?.Record.Id, Name));
+        field ??= new(Keyspace, Caller, Context, () => StreamWaker.SituationOf(Silo!.View, Silo.EndedHolds, Silo.Lease?.Record.Id, Name));
 
     /// <summary>The grain on whose scheduler the caller runs, if any.</summary>
     public IGrainContext? CurrentGrain => Silo is not null && contexts.GrainContext is { } own && !own.GrainId.IsClient() ? own : null;

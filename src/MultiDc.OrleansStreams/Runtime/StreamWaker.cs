@@ -33,7 +33,11 @@ internal sealed class StreamWaker(StreamKeyspace keyspace, StreamCaller caller, 
     private StreamKeys Keys => keyspace.Keys;
 
     /// <summary>Changes when streams may have lost their owners. Null unless it is the turn of the silo with this lease to scan.</summary>
-    public static string? SituationOf(ApplicationView view, string? lease, string provider)
+    /// <param name="view">The silo's view.</param>
+    /// <param name="endedHolds">See <see cref="ApplicationWatch.EndedHolds"/>. A hold can come and go between two looks.</param>
+    /// <param name="lease">The silo's lease.</param>
+    /// <param name="provider">The name of the provider.</param>
+    public static string? SituationOf(ApplicationView view, int endedHolds, string? lease, string provider)
     {
         // A withdrawn silo comes last, because it may be unable to reach the streams' new owners.
         string[] silos =
@@ -45,7 +49,7 @@ internal sealed class StreamWaker(StreamKeyspace keyspace, StreamCaller caller, 
 
         // A status outlives its lease, so their number also reveals a silo that has come and gone between two looks.
         return silos is [var first, ..] && first == lease
-            ? $"{view.Revision} {view.Silos.Count} {view.Statuses.Count} {withdrawn} {view.Holds.Count} {string.Join(' ', silos)}"
+            ? $"{view.Revision} {view.Silos.Count} {view.Statuses.Count} {withdrawn} {endedHolds} {string.Join(' ', silos)}"
             : null;
     }
 

@@ -80,6 +80,9 @@ internal sealed class LocalSilo(
 
     public ApplicationView View => watch.View;
 
+    /// <inheritdoc cref="ApplicationWatch.EndedHolds"/>
+    public int EndedHolds => watch.EndedHolds;
+
     /// <summary>Null unless it is held.</summary>
     public SiloLease? Lease => lease is { IsHeld: true } held ? held : null;
 
