@@ -39,6 +39,7 @@ internal sealed class CreateRun(BackupWork work, IReadOnlyCollection<string>? na
         var ring = await work.Client.GetRingAsync(cancellationToken).ConfigureAwait(false)
             ?? throw new BackupException(BackupError.Unavailable, "no datacenter returned its ring");
         var chosen = await ChooseAsync(work, names, cancellationToken).ConfigureAwait(false);
+        RequireNoRestore(work, chosen);
         var clusterId = await FindClusterIdAsync(work, assumedClusterId, cancellationToken).ConfigureAwait(false);
         var creation = new BackupCreation(work, clusterId, ring.Version)
         {
@@ -66,6 +67,19 @@ internal sealed class CreateRun(BackupWork work, IReadOnlyCollection<string>? na
             : names is not null ? [.. known.Where(keyspace => names.Contains(keyspace.Name))]
             : known.Count > 0 ? known
             : throw new BackupException(BackupError.Rejected, "there are no keyspaces");
+    }
+
+    /// <summary>Reads of a closed keyspace would be repeated for minutes before they fail.</summary>
+    /// <exception cref="BackupException">A keyspace is being restored.</exception>
+    public static void RequireNoRestore(SystemWork work, IEnumerable<KeyspaceDescriptor> keyspaces)
+    {
+        if (keyspaces.FirstOrDefault(static one => one.IsRestoring) is { } closed)
+        {
+            throw new BackupException(
+                BackupError.Unavailable,
+                $"keyspace {Shown.Quoted(closed.Name)} is being restored, so it cannot be backed up. Let that restore finish, or choose "
+                    + $"the other keyspaces with {work.Words.Keyspaces}");
+        }
     }
 
     // The name in the options of the client need not be that of the system.

@@ -15,12 +15,10 @@ internal sealed class HeldLocks(IMultiDcClient client, TimeSpan timeout)
 
     private static readonly TimeSpan OverloadPause = TimeSpan.FromMilliseconds(100);
 
-    private static ReadOnlySpan<byte> Locks => "multidc.lock/"u8;
-
-    private static ReadOnlySpan<byte> Semaphores => "multidc.semaphore/"u8;
+    private static ReadOnlySpan<byte> Locks => LockKeys.AllLocks;
 
     /// <summary>True if a key with a lease is a held lock, or a held place of a semaphore.</summary>
-    public static bool IsPlace(ReadOnlySpan<byte> key) => key.StartsWith(Locks) || key.StartsWith(Semaphores);
+    public static bool IsPlace(ReadOnlySpan<byte> key) => LockKeys.IsKey(key);
 
     /// <summary>Rejects the guards of all former holders. Does nothing if somebody holds the place now: he has done that.</summary>
     /// <exception cref="BackupException">The shard did not answer.</exception>

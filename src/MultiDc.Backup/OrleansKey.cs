@@ -20,7 +20,7 @@ internal enum OrleansKeyKind
     /// <summary>Silos derive it from other keys, such as an index entry. It comes back only with the whole keyspace.</summary>
     Owned,
 
-    /// <summary>It belongs to running silos, such as a claim or a membership table. See <see cref="ProcessKeys"/>.</summary>
+    /// <summary>It belongs to running silos, such as a claim or a membership table. See <see cref="ProcessRecords"/>.</summary>
     OfProcess,
 
     /// <summary>A consumer's progress. It never comes back, and is named if the consumer's state does.</summary>
@@ -57,7 +57,13 @@ internal readonly record struct OrleansKey(OrleansKeyKind Kind, string Applicati
 
         var text = Encoding.UTF8.GetString(key);
         var parts = text.Split('/');
-        return new(KindOf(parts, isMark || value.StartsWith("1:"u8), value.StartsWith("1:{"u8)), parts[0], GrainOf(text));
+        var kind = ProcessRecords.Of(key, value, isOfConsul: false) switch
+        {
+            ProcessRecord.None => KindOf(parts, isMark || value.StartsWith("1:"u8), value.StartsWith("1:{"u8)),
+            ProcessRecord.Declared => OrleansKeyKind.Owned,
+            _ => OrleansKeyKind.OfProcess,
+        };
+        return new(kind, parts[0], GrainOf(text));
     }
 
     /// <summary>A shard writes such a key itself whenever an indexed state is restored.</summary>
@@ -65,8 +71,8 @@ internal readonly record struct OrleansKey(OrleansKeyKind Kind, string Applicati
         value.IsEmpty && Encoding.UTF8.GetString(key).Split('/') is [_, "index", _, "m", ['{', ..], ..];
 
     /// <summary>Silos record their classes when they start. A restore adds such a record, but never replaces a live one.</summary>
-    public static bool DescribesClasses(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => Of(key, value).Kind == OrleansKeyKind.Owned
-        && Encoding.UTF8.GetString(key).Split('/') is [_, "keytypes"] or [_, "global", _, "consumers", ..];
+    public static bool IsKeyTypes(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
+        value.StartsWith("1:"u8) && Encoding.UTF8.GetString(key).Split('/') is [_, "keytypes"];
 
     /// <summary>The key of the claim on a reminder's ticks, which is deleted with its reminder. Null for other keys.</summary>
     public static byte[]? TicksOf(KeyValueEntry reminder) => Of(reminder.Key.Span, reminder.Value.Span).Kind == OrleansKeyKind.Reminder
@@ -79,11 +85,6 @@ internal readonly record struct OrleansKey(OrleansKeyKind Kind, string Applicati
 
     private static OrleansKeyKind KindOf(string[] key, bool isVersion1, bool isJson) => key switch
     {
-        [_, "owners" or "ticks" or "clusters" or "running", ['{', ..], ..] when isVersion1 => OrleansKeyKind.OfProcess,
-        [_, "global", ['{', ..], "status" or "holds", _] or [_, "global", ['{', ..], "settings"] when isVersion1 =>
-            OrleansKeyKind.OfProcess,
-        [_, "searched" or "ticks"] or [_, "state", .., [.., '}'], _, "holder"] when isVersion1 => OrleansKeyKind.OfProcess,
-        [_, "index", "workers", _] or [_, "directory", _, _, ..] when isJson => OrleansKeyKind.OfProcess,
         [_, "uploads", ['{', ..], ..] or [_, "state", .., [.., '}'], _, _, "open"] when isVersion1 => OrleansKeyKind.Owned,
         [_, "keytypes"] when isVersion1 => OrleansKeyKind.Owned,
         [_, "index", _, "e" or "m" or "b", .., [.., '}']] when isVersion1 => OrleansKeyKind.Owned,
@@ -95,7 +96,6 @@ internal readonly record struct OrleansKey(OrleansKeyKind Kind, string Applicati
         [_, "streams", "heads", ['{', ..], .., not ""] when isJson => OrleansKeyKind.Subscription,
         [_, "streams", "outbox", _, ..] when isJson => OrleansKeyKind.OutboxEntry,
         [_, "streams", "heads" or "events" or "due" or "parked", _, ..] when isJson => OrleansKeyKind.Stream,
-        [_, "global", ['{', ..], "consumers", _, _] when isJson => OrleansKeyKind.Owned,
         _ => OrleansKeyKind.Ordinary,
     };
 }

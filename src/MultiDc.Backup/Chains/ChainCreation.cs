@@ -10,6 +10,7 @@ internal static class ChainCreation
     /// <summary>Returns the finished writers, in the order of the keyspaces.</summary>
     public static async Task<ChainWriter[]> RunAsync(ChainWork work, IReadOnlyCollection<string> names, CancellationToken cancellationToken)
     {
+        CreateRun.RequireNoRestore(work.Source, work.View.Keyspaces.Where(one => names.Contains(one.Name)));
         work.Instants.Only = names;
         var endedChains = new HashSet<ChainName>();
         for (var beginnings = 1; ; beginnings++)

@@ -11,9 +11,13 @@ internal readonly record struct Renewal(string Key, Revision Revision);
 internal sealed class ApplicationKeyspace(SystemWork work, string keyspace, string application)
 {
     private const int ClaimsAtOnce = 64;
+    private const int PagesAtOnce = 16;
 
     private readonly MultiDcKeyspace live =
         work.Client.WithPriority().Keyspace(keyspace).WithTimeout(work.Timeout).WithReadLevel(ReadLevel.Linearizable);
+
+    // The priority is for the few requests that keep a hold alive.
+    private readonly MultiDcKeyspace bulk = work.Client.Keyspace(keyspace).WithTimeout(work.Timeout).WithReadLevel(ReadLevel.Linearizable);
 
     public string Name => keyspace;
 
@@ -51,6 +55,13 @@ internal sealed class ApplicationKeyspace(SystemWork work, string keyspace, stri
             static record => new ApplicationSilo(ApplicationSilo.Parse(record), null));
     }
 
+    /// <summary>The silos that are active in the membership tables here. A row outlasts a silo that was killed.</summary>
+    public async Task<ClusterMember[]> ReadMembersAsync(CancellationToken cancellationToken)
+    {
+        RestorePass.Show(keyspace, RestorePass.Look);
+        return ClusterMember.FindActive(await ScanAsync($"{application}/clusters/{{", cancellationToken).ConfigureAwait(false));
+    }
+
     /// <summary>Stores a hold. A renewal returns false if the hold has expired, because the silos have let its grains continue.</summary>
     public async Task<bool> PutHoldAsync(string id, HeldGrains grains, TimeSpan life, bool isRenewal, CancellationToken cancellationToken)
     {
@@ -60,7 +71,17 @@ internal sealed class ApplicationKeyspace(SystemWork work, string keyspace, stri
             .Succeeded;
     }
 
-    public Task DeleteHoldAsync(string id) => live.DeleteAsync($"{Global}holds/{id}");
+    /// <summary>Lists the grains that a hold discards. It must come before the hold.</summary>
+    public Task PutDiscardedAsync(string id, HeldGrains grains, TimeSpan life, CancellationToken cancellationToken) =>
+        Parallel.ForEachAsync(grains.ToPages().Index(), Paced(PagesAtOnce, cancellationToken), async (page, stop) =>
+            await bulk.BatchAsync([Do.PutBytes($"{DiscardedBy(id)}{page.Index}", page.Item, life)], stop).ConfigureAwait(false));
+
+    public async Task DeleteHoldAsync(string id, HeldGrains grains)
+    {
+        await live.DeleteAsync($"{Global}holds/{id}").ConfigureAwait(false);
+        await Parallel.ForEachAsync(Enumerable.Range(0, grains.PageCount), Paced(PagesAtOnce, CancellationToken.None), async (page, stop) =>
+            await bulk.DeleteAsync($"{DiscardedBy(id)}{page}", stop).ConfigureAwait(false)).ConfigureAwait(false);
+    }
 
     /// <summary>
     /// Deletes the claims of held grains, which no activation uses any more. Each write of a grain requires its claim, so a frozen silo or
@@ -68,13 +89,10 @@ internal sealed class ApplicationKeyspace(SystemWork work, string keyspace, stri
     /// </summary>
     public Task DeleteClaimsAsync(HeldGrains grains, CancellationToken cancellationToken)
     {
-        // The priority is for the few requests that keep a hold alive.
-        var bulk = work.Client.Keyspace(keyspace).WithTimeout(work.Timeout).WithReadLevel(ReadLevel.Linearizable);
         var claims = grains.Tags.Select(tag => $"{application}/owners/{tag}").ToLookup(static key => key.EndsWith('}'));
         var keys = claims[false].ToAsyncEnumerable().SelectMany(prefix => bulk.ScanPagedAsync(prefix, cancellationToken)).Select(KeyOf)
             .Concat(claims[true].ToAsyncEnumerable());
-        ParallelOptions paced = new() { MaxDegreeOfParallelism = ClaimsAtOnce, CancellationToken = cancellationToken };
-        return Parallel.ForEachAsync(keys, paced, async (key, stop) =>
+        return Parallel.ForEachAsync(keys, Paced(ClaimsAtOnce, cancellationToken), async (key, stop) =>
         {
             // The condition keeps a late delete from hitting the claim of a later activation.
             if (await bulk.GetEntryAsync(key, stop).ConfigureAwait(false) is { } claim)
@@ -85,6 +103,11 @@ internal sealed class ApplicationKeyspace(SystemWork work, string keyspace, stri
     }
 
     private static string KeyOf(KeyValueEntry entry) => Encoding.UTF8.GetString(entry.Key.Span);
+
+    private static ParallelOptions Paced(int atOnce, CancellationToken cancellationToken) =>
+        new() { MaxDegreeOfParallelism = atOnce, CancellationToken = cancellationToken };
+
+    private string DiscardedBy(string hold) => $"{application}/discarded/{{{application}}}/{hold}/";
 
     private ValueTask<List<KeyValueEntry>> ScanAsync(string prefix, CancellationToken cancellationToken) =>
         live.ScanPagedAsync(prefix, cancellationToken).ToListAsync(cancellationToken);

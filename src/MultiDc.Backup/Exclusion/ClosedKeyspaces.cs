@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using MultiDc.Client;
 using MultiDc.Grains;
 using MultiDc.Ring;
@@ -93,7 +92,7 @@ internal sealed class ClosedKeyspaces(SystemWork work)
     // The ring refuses if it has changed meanwhile, or if the datacenter's copy lags.
     private async Task CloseInRingAsync(string name, CancellationToken cancellationToken)
     {
-        var startedAt = Stopwatch.GetTimestamp();
+        var startedAt = work.Time.GetTimestamp();
         while (true)
         {
             var ring = await ReadRingAsync(cancellationToken).ConfigureAwait(false);
@@ -104,12 +103,12 @@ internal sealed class ClosedKeyspaces(SystemWork work)
                 return;
             }
 
-            if (result is not Rejected { Reason: RejectionReason.InvalidArgument } || Stopwatch.GetElapsedTime(startedAt) > LongestRingLag)
+            if (result is not Rejected { Reason: RejectionReason.InvalidArgument } || work.Time.GetElapsedTime(startedAt) > LongestRingLag)
             {
                 throw BackupProblem.Of(name, result);
             }
 
-            await Task.Delay(Pause, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(Pause, work.Time, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -139,7 +138,7 @@ internal sealed class ClosedKeyspaces(SystemWork work)
             return;
         }
 
-        var startedAt = Stopwatch.GetTimestamp();
+        var startedAt = work.Time.GetTimestamp();
         var replicas =
             from number in Enumerable.Range(0, keyspace.ShardCount)
             from place in keyspace.FullPlaces
@@ -147,13 +146,16 @@ internal sealed class ClosedKeyspaces(SystemWork work)
         ParallelOptions paced = new() { MaxDegreeOfParallelism = ProbesAtOnce, CancellationToken = cancellationToken };
         await Parallel.ForEachAsync(replicas, paced, async (replica, stop) =>
         {
-            while (LongestRingLag - Stopwatch.GetElapsedTime(startedAt) is { Ticks: > 0 } left
+            while (LongestRingLag - work.Time.GetElapsedTime(startedAt) is { Ticks: > 0 } left
                 && await AskWhetherClosedAsync(keyspace, replica, left, stop).ConfigureAwait(false) == !isClosed)
             {
-                await Task.Delay(Pause, stop).ConfigureAwait(false);
+                await Task.Delay(Pause, work.Time, stop).ConfigureAwait(false);
             }
         }).ConfigureAwait(false);
-        await Task.Delay(isClosed && keyspace.HasRegisters ? LagWithinDatacenter : TimeSpan.Zero, cancellationToken).ConfigureAwait(false);
+        if (isClosed && keyspace.HasRegisters)
+        {
+            await Task.Delay(LagWithinDatacenter, work.Time, cancellationToken).ConfigureAwait(false);
+        }
     }
 
     // Null if the replica does not answer.
@@ -178,7 +180,9 @@ internal sealed class ClosedKeyspaces(SystemWork work)
                 reading = grain.ReadStaleAsync(new(key, null, timeout));
             }
 
-            return reading is null ? null : RestoreGate.IsClosed(await reading.WaitAsync(timeout, cancellationToken).ConfigureAwait(false));
+            return reading is null
+                ? null
+                : RestoreGate.IsClosed(await reading.WaitAsync(timeout, work.Time, cancellationToken).ConfigureAwait(false));
         }
         catch (Exception) when (!cancellationToken.IsCancellationRequested)
         {

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using MultiDc.Client;
 
 namespace MultiDc.Backup.Exclusion;
@@ -27,7 +26,7 @@ internal sealed class GrainHold(SystemWork work, ApplicationKeyspace leases, str
     /// <exception cref="MultiDcException">A request has failed.</exception>
     public async Task EnsureAsync(CancellationToken cancellationToken)
     {
-        var startedAt = Stopwatch.GetTimestamp();
+        var startedAt = work.Time.GetTimestamp();
         var hasNoticed = false;
         var mustFence = false;
         while (true)
@@ -35,12 +34,13 @@ internal sealed class GrainHold(SystemWork work, ApplicationKeyspace leases, str
             if (id is null || !await leases.PutHoldAsync(id, grains, Life, isRenewal: true, cancellationToken).ConfigureAwait(false))
             {
                 id = $"{Guid.NewGuid():N}";
+                await leases.PutDiscardedAsync(id, grains, 2 * LongestWait, cancellationToken).ConfigureAwait(false);
                 await leases.PutHoldAsync(id, grains, Life, isRenewal: false, cancellationToken).ConfigureAwait(false);
                 renewing ??= RenewAsync();
             }
 
             // A silo whose lease is not among these reads the hold before it activates anything.
-            var renewedAt = Stopwatch.GetTimestamp();
+            var renewedAt = work.Time.GetTimestamp();
             ApplicationSilo? late;
             do
             {
@@ -48,11 +48,11 @@ internal sealed class GrainHold(SystemWork work, ApplicationKeyspace leases, str
                 GrainHolds.Refuse(leases, silos.Select(silo => silo.FindObstacle(target, grains)));
                 mustFence |= silos.Length > 0;
                 late = Array.Find(silos, silo => !silo.HasConfirmed(id));
-                await Task.Delay(late is null ? TimeSpan.Zero : LookPause, cancellationToken).ConfigureAwait(false);
+                await Task.Delay(late is null ? TimeSpan.Zero : LookPause, work.Time, cancellationToken).ConfigureAwait(false);
             }
-            while (late is not null && Stopwatch.GetElapsedTime(renewedAt) < RenewalPeriod);
+            while (late is not null && work.Time.GetElapsedTime(renewedAt) < RenewalPeriod);
 
-            var waited = Stopwatch.GetElapsedTime(startedAt);
+            var waited = work.Time.GetElapsedTime(startedAt);
             if (late is null)
             {
                 break;
@@ -81,7 +81,7 @@ internal sealed class GrainHold(SystemWork work, ApplicationKeyspace leases, str
         stopping.Dispose();
         try
         {
-            await (id is null ? Task.CompletedTask : leases.DeleteHoldAsync(id)).ConfigureAwait(false);
+            await (id is null ? Task.CompletedTask : leases.DeleteHoldAsync(id, grains)).ConfigureAwait(false);
         }
         catch (MultiDcException failure)
         {
@@ -95,7 +95,7 @@ internal sealed class GrainHold(SystemWork work, ApplicationKeyspace leases, str
     {
         while (true)
         {
-            await Task.Delay(RenewalPeriod, stopping.Token).ConfigureAwait(false);
+            await Task.Delay(RenewalPeriod, work.Time, stopping.Token).ConfigureAwait(false);
 
             // If the hold lapses after failures, EnsureAsync finds that out.
             await ((Task)leases.PutHoldAsync(id!, grains, Life, isRenewal: true, stopping.Token))

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using MultiDc.Client;
 using MultiDc.Ring;
 
@@ -86,12 +85,16 @@ internal sealed class GrainHolds(SystemWork work) : IAsyncDisposable
     // A record outlives a silo that was killed, so only its renewal shows that the silo runs.
     private async Task RequireNoPlainSiloAsync(ApplicationKeyspace here, HeldGrains grains, CancellationToken cancellationToken)
     {
-        var startedAt = Stopwatch.GetTimestamp();
         var first = await ReadObstaclesAsync().ConfigureAwait(false);
         var obstacles = first;
-        while (obstacles.Count > 0 && Stopwatch.GetElapsedTime(startedAt) < RecordLife)
+
+        // However long the reads take, the last one begins a whole life after the first has ended.
+        var startedAt = work.Time.GetTimestamp();
+        var isLast = false;
+        while (obstacles.Count > 0 && !isLast)
         {
-            await Task.Delay(LookPause, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(LookPause, work.Time, cancellationToken).ConfigureAwait(false);
+            isLast = work.Time.GetElapsedTime(startedAt) >= RecordLife;
             obstacles = await ReadObstaclesAsync().ConfigureAwait(false);
             Refuse(here, obstacles.Where(one => !first.ContainsKey(one.Key)).Select(static one => one.Value));
         }
@@ -127,8 +130,12 @@ internal sealed class GrainHolds(SystemWork work) : IAsyncDisposable
         }
 
         // The settings are beside the leases, and no restore copies them. With them, the other keyspaces do not matter.
-        if (Array.Find(looks, static look => look.Failure is not null) is { Failure: { } failure } failed
-            && !await here.HasSettingsAsync(cancellationToken).ConfigureAwait(false))
+        if (await here.HasSettingsAsync(cancellationToken).ConfigureAwait(false))
+        {
+            return null;
+        }
+
+        if (Array.Find(looks, static look => look.Failure is not null) is { Failure: { } failure } failed)
         {
             var reason = (failure as MultiDcRejectedException)?.Reason ?? RejectionReason.Unavailable;
             throw new BackupException(
@@ -136,6 +143,11 @@ internal sealed class GrainHolds(SystemWork work) : IAsyncDisposable
                 $"silos of {Shown.Quoted(here.Application)} may be running, because keyspace {Shown.Quoted(failed.Keyspace.Name)} could "
                     + $"have their leases and cannot be read: {failure.Message}",
                 failure);
+        }
+
+        if (Array.TrueForAll(looks, static look => look.Silos is []))
+        {
+            await new UnrecordedSilos(work, here.Application).RequireNoneAsync(all, cancellationToken).ConfigureAwait(false);
         }
 
         return null;

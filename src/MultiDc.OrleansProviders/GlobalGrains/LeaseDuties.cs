@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using MultiDc.OrleansProviders.GlobalGrains.Core;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
+using MultiDc.OrleansProviders.Shared;
 
 namespace MultiDc.OrleansProviders.GlobalGrains;
 
@@ -124,13 +125,18 @@ internal sealed partial class LeaseDuties(
 
     private async Task<int> EndHeldGrainsAsync(ApplicationView view, CancellationToken ended)
     {
-        foreach (var discarded in activations.FindAll(one => IsStillHeld(one) && view.Holds.Values.Any(hold => hold.Discards(one.Grain))))
+        var present = activations.FindAll(IsStillHeld).ToHashSet();
+        foreach (var discarded in await FindDiscardedAsync(view, present, ended))
         {
-            discarded.End();
+            if (IsStillHeld(discarded))
+            {
+                discarded.End();
+            }
         }
 
         // A grain that hangs is cut off, so that it can neither answer nor write any more.
-        var held = await activations.DeactivateAsync(IsStillHeld, "The grain is being restored from a backup.", Requested, ended);
+        var held = await activations.DeactivateAsync(
+            one => present.Contains(one) && IsStillHeld(one), "The grain is being restored from a backup.", Requested, ended);
         foreach (var ownership in held)
         {
             ownership.WasHeld = true;
@@ -140,6 +146,19 @@ internal sealed partial class LeaseDuties(
         return held.Length;
 
         bool IsStillHeld(Ownership one) => view.FindHolds(one.Grain).Any(watch.View.Holds.ContainsKey);
+    }
+
+    private async Task<Ownership[]> FindDiscardedAsync(ApplicationView view, HashSet<Ownership> held, CancellationToken ended)
+    {
+        string[] discarding = [.. view.Holds.Where(static hold => hold.Value.Discards).Select(static hold => hold.Key)];
+        if (discarding is [] || held.Count == 0)
+        {
+            return [];
+        }
+
+        var byTag = held.ToLookup(static one => ApplicationKeys.TagOf(one.Grain));
+        return await discarding.ToAsyncEnumerable().SelectMany(hold => records.ReadDiscardedAsync(hold, ended))
+            .SelectMany(tag => byTag[tag]).ToArrayAsync(ended);
     }
 
     private async Task FollowDeploymentAsync(ApplicationView view, CancellationToken ended)

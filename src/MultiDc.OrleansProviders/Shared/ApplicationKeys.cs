@@ -153,6 +153,9 @@ internal sealed class ApplicationKeys(string application)
 
     public string SiloStatus(string lease) => $"{AllGlobal}status/{lease}";
 
+    /// <summary>The prefix of a hold's arrays of tags. It is not below <see cref="AllGlobal"/>, which silos reread.</summary>
+    public string DiscardedBy(string hold) => $"{application}/discarded/{{{application}}}/{hold}/";
+
     /// <summary>Each version of a class has its own key, so that two versions can run side by side.</summary>
     public string Consumer(ImplicitConsumer consumer) =>
         $"{AllConsumers}{Part(consumer.Type)}/{Convert.ToHexStringLower(SHA256.HashData(StoredValue.ToJson(consumer)), 0, 8)}";

@@ -1,6 +1,8 @@
+using Microsoft.Extensions.Time.Testing;
 using MultiDc.Client;
 using MultiDc.Grains;
 using MultiDc.Ring;
+using MultiDc.Testing.Cluster;
 using static MultiDc.Backup.Tests.Backups.TestBackups;
 
 namespace MultiDc.Backup.Tests.Backups;
@@ -8,6 +10,10 @@ namespace MultiDc.Backup.Tests.Backups;
 /// <summary>What a restore of whole keyspaces does to other clients, and to the keys of running processes.</summary>
 public sealed class ClosedKeyspaceTests : IAsyncLifetime, IDisposable
 {
+    private const string State = "shop/state/{cart/ada}/cart";
+    private const string PlainSilo = "shop/running/{shop}/00000000000000000000000000000000";
+    private const string PlainRecord = """1:{"cluster":"eu","unmarked":["cart"]}""";
+
     private static readonly TimeSpan Short = TimeSpan.FromMilliseconds(300);
     private static readonly RestoreOptions Overwrite = new() { Overwrite = true };
 
@@ -15,14 +21,20 @@ public sealed class ClosedKeyspaceTests : IAsyncLifetime, IDisposable
     [
         "shop/clusters/{eu}/table", "shop/clusters/{eu}/alive/a", "shop/directory/eu/cart/ada", "shop/owners/{cart/ada}",
         "shop/global/{shop}/settings", "shop/global/{shop}/status/1", $"shop/running/{{shop}}/{Guid.Empty:N}", "shop/ticks",
-        "shop/ticks/{cart/ada}/bill", "shop/state/{cart/ada}/cart/holder", "shop/index/workers/by.1",
+        "shop/ticks/{cart/ada}/bill", "shop/state/{cart/ada}/cart/holder", "shop/index/workers/by.1", "shop/discarded/{shop}/7/0",
     ];
 
+    // The revisions of a keyspace begin at the clock. It stands still, so all keyspaces begin with the same one.
+    private readonly FakeTimeProvider time = new(new(2026, 12, 22, 14, 0, 0, TimeSpan.Zero));
     private readonly RacingClient.Moments moments = new();
-    private readonly BusySystem system = new(TimeProvider.System);
+    private readonly BusySystem system;
     private readonly TestBackups backups;
 
-    public ClosedKeyspaceTests() => backups = new(new RacingClient(system, moments));
+    public ClosedKeyspaceTests()
+    {
+        system = new(time);
+        backups = new(new RacingClient(system, moments), time);
+    }
 
     public async Task InitializeAsync()
     {
@@ -163,35 +175,89 @@ public sealed class ClosedKeyspaceTests : IAsyncLifetime, IDisposable
 
         system.Put("orders", "shop/state/{cart/ada}/cart", "1:{}");
         system.Put("carts", "key", "damaged");
-        Renew();
+        system.Put("orders", PlainSilo, PlainRecord);
 
-        var restoring = backups.RestoreAsync(Overwrite);
-        while (await Task.WhenAny(restoring, Task.Delay(100)) != restoring)
-        {
-            Renew();
-        }
-
+        var restoring = RenewDuringAsync(backups.RestoreAsync(Overwrite), () => system.Keyspace("orders").PutAsync(PlainSilo, PlainRecord));
         var refusal = await FailsAsync(BackupError.Rejected, restoring);
 
         Assert.Matches("'shop' is running.*'eu'.*'cart', which is not global", refusal.Message);
         Assert.Equal("damaged", await system.Keyspace("carts").GetStringAsync("key"));
-
-        void Renew() => system.Put("orders", $"shop/running/{{shop}}/{Guid.Empty:N}", """1:{"cluster":"eu","unmarked":["cart"]}""");
     }
 
     [Fact]
-    public async Task A_request_to_close_that_arrives_after_the_restore_changes_nothing()
+    public async Task A_running_silo_is_not_taken_for_dead_because_its_record_is_read_slowly()
+    {
+        var faults = new ClientFaults();
+        using var store = new InMemoryMultiDc();
+        using var own = new TestBackups(store.CreateClient(faults), time);
+        var keyspace = store.Client.Keyspace("default");
+        await Task.WhenAll(keyspace.PutAsync(State, "1:{}"), keyspace.PutAsync(PlainSilo, PlainRecord));
+        await own.CreateAsync();
+        var reads = 0;
+        faults.OnRead = (_, key) =>
+        {
+            var isFirst = key.Span.StartsWith("shop/running/"u8) && Interlocked.Increment(ref reads) == 1;
+            time.Advance(TimeSpan.FromMinutes(isFirst ? 1 : 0));
+            return null;
+        };
+
+        var restoring = RenewDuringAsync(own.RestoreAsync(Overwrite), () => keyspace.PutAsync(PlainSilo, PlainRecord));
+
+        Assert.Contains("which is not global", (await FailsAsync(BackupError.Rejected, restoring)).Message);
+    }
+
+    [Theory]
+    [InlineData("carts", 3, 80, true)]
+    [InlineData("members", 3, 80, true)]
+    [InlineData("carts", 3, 100, false)]
+    [InlineData("carts", 6, 0, false)]
+    public async Task A_silo_without_a_record_is_found_by_its_heartbeat(string keyspace, int status, int silentSeconds, bool isRefused)
+    {
+        await system.CreateKeyspaceAsync(new KeyspaceDescriptor("members", 1, default) { Purpose = KeyspacePurpose.Membership });
+        system.Put("carts", State, "1:{}");
+        await BackUpAndDamageAsync();
+        var row = $$"""{"silo":"10.0.0.1:1@7","status":{{status}},"aliveTime":"2026-01-31T11:00:00Z"}""";
+        system.Put(keyspace, "shop/clusters/{eu}/table", $$"""1:{"version":1,"members":[{{row}}]}""");
+        system.Put(keyspace, "shop/clusters/{eu}/alive/10.0.0.1:1@7", $"1:\"{time.GetUtcNow().UtcDateTime:O}\"");
+        time.Advance(TimeSpan.FromSeconds(silentSeconds));
+
+        var failure = await Record.ExceptionAsync(() => backups.RestoreAsync(Overwrite));
+
+        Assert.Matches(isRefused ? "'shop' is running.*10.0.0.1:1@7 of cluster 'eu'" : "^$", failure?.Message ?? "");
+        Assert.Equal(isRefused ? "damaged" : "saved", await system.Keyspace("carts").GetStringAsync("key"));
+    }
+
+    [Fact]
+    public async Task A_backup_names_the_keyspace_that_is_being_restored_and_works_afterward()
+    {
+        await BackUpAndDamageAsync();
+        await system.AlterKeyspaceAsync("orders", new() { Restore = "7" });
+
+        var failure = await FailsAsync(BackupError.Unavailable, backups.CreateAsync());
+
+        Assert.Contains("'orders' is being restored, so it cannot be backed up", failure.Message);
+        Assert.Equal(["carts"], (await backups.CreateAsync(new() { Keyspaces = ["carts"] })).Backup.Keyspaces);
+        await system.AlterKeyspaceAsync("orders", new() { EndsRestore = true });
+        Assert.Equal(["carts", "orders"], (await backups.CreateAsync()).Backup.Keyspaces);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_request_to_close_that_arrives_after_the_restore_changes_nothing(bool hasFailedTheRestore)
     {
         using var store = new InMemoryMultiDc();
-        List<KeyspaceChange> changes = [];
-        using var own = new TestBackups(new RecordingClient(store.Client, changes));
+        List<KeyspaceChange> closes = [];
+        using var own = new TestBackups(new RecordingClient(store.Client, closes, delaysCloses: hasFailedTheRestore));
         await store.Client.Keyspace("default").PutAsync("key", "saved");
         await own.CreateAsync();
-        await own.RestoreAsync(Overwrite);
+        var restoring = own.RestoreAsync(Overwrite);
+        await (hasFailedTheRestore ? FailsAsync(BackupError.UnknownOutcome, restoring) : (Task)restoring);
 
-        await store.Client.AlterKeyspaceAsync("default", changes.First(static one => one is { Restore: not null, EndsRestore: false }));
+        await store.Client.AlterKeyspaceAsync("default", closes[0]);
 
-        Assert.Equal("saved", await store.Client.Keyspace("default").WithTimeout(Short).GetStringAsync("key"));
+        Assert.False(Assert.Single((await store.Client.ListKeyspacesAsync())!).IsRestoring);
+        Assert.Equal("saved", await store.Client.Keyspace("default").GetStringAsync("key"));
     }
 
     [Fact]
@@ -231,7 +297,7 @@ public sealed class ClosedKeyspaceTests : IAsyncLifetime, IDisposable
         await store.Client.CreateKeyspaceAsync("other", 1);
         faults.OnRead = (name, _) => name == "other" ? reason : null;
 
-        var failure = await Record.ExceptionAsync(() => own.RestoreAsync(new() { Overwrite = true, RequestTimeout = Short }));
+        var failure = await Record.ExceptionAsync(() => own.RestoreAsync(Overwrite));
 
         Assert.Matches(isRefused ? "may be running.*'other'" : "^$", failure?.Message ?? "");
         Assert.Equal(isRefused, await keyspace.GetStringAsync(key) != "1:{}");
@@ -246,12 +312,42 @@ public sealed class ClosedKeyspaceTests : IAsyncLifetime, IDisposable
     [InlineData("ops/clusters/{eu}/config", "1:{}", false)]
     [InlineData("fleet/owners/{42}", "ada", false)]
     [InlineData("files/directory/a/b/c", "text", false)]
+    [InlineData("shop/directory/eu/very.long%%AB12", "1:{}", true)]
+    [InlineData("shop/ticks/{cart/ada}/bill", "1:{}", false)]
     public void Only_the_records_of_silos_are_written_during_a_restore(string key, string value, bool isServed)
     {
         var closed = new KeyspaceDescriptor("orders", 1, [new("dc1")]) { Restore = "7" };
         WriteOperation[] writes = [Do.Put(key, value), BatchOperation.Of(null, [Do.Put(key, value)])];
 
         Assert.All(writes, write => Assert.Equal(isServed, RestoreGate.FindRefusal(closed, write) is null));
+    }
+
+    [Fact]
+    public async Task Keys_that_only_resemble_the_records_of_silos_are_restored()
+    {
+        string[] similar = ["fleet/owners/{42}/name", "ops/clusters/{eu}/config", "race/running/{7}/time", "a/directory/b/c/d/e"];
+        Array.ForEach(similar, key => system.Put("carts", key, "1:{}"));
+        await backups.CreateAsync();
+        Array.ForEach(similar, key => system.Put("carts", key, null));
+
+        await backups.RestoreAsync(Overwrite);
+
+        Assert.Equivalent(similar.Append("key"), system.StateOf("carts").Keys, strict: true);
+    }
+
+    [Fact]
+    public async Task The_size_of_a_semaphore_is_served_during_a_restore_so_it_comes_back_only_if_it_is_missing()
+    {
+        system.Put("carts", "multidc.semaphore/{lost}", "1");
+        system.Put("carts", "multidc.semaphore/{changed}", "1");
+        await backups.CreateAsync();
+        system.Put("carts", "multidc.semaphore/{lost}", null);
+        system.Put("carts", "multidc.semaphore/{changed}", "2");
+        system.Put("carts", "multidc.semaphore/{new}", "3");
+
+        await backups.RestoreAsync(Overwrite);
+
+        Assert.Equal(["saved", "2", "1", "3"], system.StateOf("carts").Values);
     }
 
     [Fact]
@@ -277,6 +373,18 @@ public sealed class ClosedKeyspaceTests : IAsyncLifetime, IDisposable
         Assert.Same(ring, ring.WithChange("orders", new() { Restore = "6", EndsRestore = true }));
     }
 
+    // Time passes only together with renewals, as for a silo that runs.
+    private async Task RenewDuringAsync(Task restoring, Func<Task> renew)
+    {
+        while (await Task.WhenAny(restoring, Task.Delay(20)) != restoring)
+        {
+            await renew();
+            time.Advance(TimeSpan.FromSeconds(1));
+        }
+
+        await restoring;
+    }
+
     private async Task BackUpAndDamageAsync()
     {
         await backups.CreateAsync();
@@ -287,26 +395,39 @@ public sealed class ClosedKeyspaceTests : IAsyncLifetime, IDisposable
     private async Task RequireClosedAsync(string name)
     {
         var keyspace = system.Keyspace(name).WithTimeout(Short);
-        Task[] requests =
+        Func<Task>[] requests =
         [
-            keyspace.GetStringAsync("key"), keyspace.PutAsync("other", "theirs"), keyspace.ScanAsync("").ToArrayAsync().AsTask(),
-            keyspace.BatchAsync([Do.Put("shop/owners/{a}", "1:{}"), Do.Put("{a}", "theirs")]),
+            () => keyspace.GetStringAsync("key"),
+            () => keyspace.PutAsync("other", "theirs"),
+            () => keyspace.ScanAsync("").ToArrayAsync().AsTask(),
+            () => keyspace.BatchAsync([Do.Put("shop/owners/{a}", "1:{}"), Do.Put("{a}", "theirs")]),
         ];
-        foreach (var request in requests)
-        {
-            Assert.Equal(RejectionReason.NotReady, (await Assert.ThrowsAnyAsync<MultiDcRejectedException>(() => request)).Reason);
-        }
+
+        // A busy machine can turn a refusal into a timeout, but never into an answer.
+        await Task.WhenAll(requests.Select(request => Poll.UntilAsync(
+            $"a refusal by {name}", () => Assert.ThrowsAnyAsync<MultiDcException>(request),
+            static failure => failure is MultiDcRejectedException { Reason: RejectionReason.NotReady }, static failure => $"{failure}",
+            MultiDcTestCluster.Patience)));
     }
 
-    private sealed class RecordingClient(IMultiDcClient inner, List<KeyspaceChange> changes) : DelegatingMultiDcClient(inner)
+    private sealed class RecordingClient(IMultiDcClient inner, List<KeyspaceChange> closes, bool delaysCloses)
+        : DelegatingMultiDcClient(inner)
     {
-        public override Task<WriteResult> AlterKeyspaceAsync(
+        public override async Task<WriteResult> AlterKeyspaceAsync(
             string keyspace, KeyspaceChange change, CancellationToken cancellationToken = default)
         {
-            changes.Add(change);
-            return Inner.AlterKeyspaceAsync(keyspace, change, cancellationToken);
+            if (change is { Restore: not null, EndsRestore: false })
+            {
+                closes.Add(change);
+                if (delaysCloses)
+                {
+                    return new Unknown("no answer");
+                }
+            }
+
+            return await Inner.AlterKeyspaceAsync(keyspace, change, cancellationToken);
         }
 
-        protected override IMultiDcClient Wrap(IMultiDcClient inner) => new RecordingClient(inner, changes);
+        protected override IMultiDcClient Wrap(IMultiDcClient inner) => new RecordingClient(inner, closes, delaysCloses);
     }
 }

@@ -20,6 +20,9 @@ internal sealed class ChainBench : IBackupStore
     /// <summary>For writers that start from now on. Zero: the usual period.</summary>
     public TimeSpan UpkeepEvery { get; set; }
 
+    /// <summary>For writers that start from now on. They repeat a request that times out.</summary>
+    public TimeSpan RequestTimeout { get; set; } = TimeSpan.FromMinutes(1);
+
     /// <summary>The name of the system, for writers that start from now on.</summary>
     public string ClusterId { get; set; } = "tests";
 
@@ -171,7 +174,7 @@ internal sealed class ChainBench : IBackupStore
             var (plan, time) = (BackupPlan.Read(settings, []) with { UpkeepEvery = bench.UpkeepEvery }, bench.Clock);
             monitor = new(plan, time, NullLogger.Instance);
             monitor.Work = Work = new(
-                new(client, TimeSpan.FromMinutes(1), new(null, time), new(null, null, time), time, new()), bench.Bucket,
+                new(client, bench.RequestTimeout, new(null, time), new(null, null, time), time, new()), bench.Bucket,
                 new(Path.GetTempPath, static () => null) { MaxMemoryBytes = 0 }, bench.ClusterId)
             {
                 PointEvery = plan.PointEvery, Observer = monitor, LeadKeyspace = "shop",

@@ -23,6 +23,40 @@ public sealed class ChainTests : IAsyncLifetime
     public Task DisposeAsync() => Task.CompletedTask;
 
     [Fact]
+    public async Task A_keyspace_has_no_point_while_it_is_half_restored_and_gets_points_again_afterward()
+    {
+        var moments = new RacingClient.Moments();
+        using var backups = new TestBackups(new RacingClient(system, moments));
+        await system.CreateKeyspaceAsync("other", 1);
+        await backups.CreateAsync(new() { Keyspaces = ["shop"] });
+        var saved = system.StateOf("shop");
+        system.Put("shop", "damage", "1");
+
+        // A search for an instant that begins before the writer knows of the restore lasts until this timeout.
+        Bench.RequestTimeout = TimeSpan.FromSeconds(1);
+        await using var writer = Bench.Start(system);
+        await writer.CatchUpAsync();
+
+        moments.OnWrite = static (_, _, _) => throw new IOException("cut");
+        await TestBackups.FailsAsync(BackupError.Unexpected, backups.RestoreAsync(new() { Overwrite = true }));
+        system.Put("shop", "half", "restored");
+        await UntilAsync("the problem", () => writer.Status.Problem?.Contains("being restored", StringComparison.Ordinal) == true);
+        var points = Bench.Count("/other/");
+        system.Put("other", "key", "new");
+        await UntilAsync("a point of the other keyspace", () => Bench.Count("/other/") > points);
+
+        moments.OnWrite = static (_, _, send) => send();
+        await backups.RestoreAsync(new() { Overwrite = true });
+        await writer.CatchUpAsync();
+        await UntilAsync("no problem", () => writer.Status.Problem is null);
+
+        var chosen = (await Bench.ListAsync()).SelectMany(static one => one.Points, static (chain, point) => new ChosenPoint(chain, point));
+        var restored = await Task.WhenAll(chosen.OrderBy(static one => one.Segment.At).Select(one => FetchAsync(Bench.Bucket, one)));
+        Assert.DoesNotContain(restored, static point => point.Keys.ContainsKey("half"));
+        Assert.Equal(saved, restored[^1].Keys);
+    }
+
+    [Fact]
     public async Task A_successor_goes_on_in_the_middle_of_a_scan_and_no_segment_names_an_unconfirmed_part()
     {
         for (var i = 0; i < 40; i++)

@@ -1,6 +1,7 @@
 using System.Text;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Time.Testing;
 using MultiDc.Backup;
 using MultiDc.Backup.Exclusion;
 using MultiDc.Backup.Undelete;
@@ -8,6 +9,7 @@ using MultiDc.Client.Locks;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
 using MultiDc.OrleansProviders.Shared;
+using Orleans.Storage;
 
 namespace MultiDc.OrleansProviders.Tests.GlobalGrains;
 
@@ -50,6 +52,55 @@ public sealed class RestoreTests(World world) : IClassFixture<World>, IDisposabl
         Assert.Equal(2, await Tally("eu").AddAsync());
         Assert.Equal(leases, (await world.Orders.ReadAsync(default)).Silos.Keys.Order());
         Assert.Equal(kind != Kind.Overwrite, bystander == await Tally("eu", "bystander").DescribeAsync());
+    }
+
+    [Fact]
+    public async Task If_too_many_states_are_missing_to_name_their_grains_only_those_grains_lose_their_memory()
+    {
+        string[] many = [.. Enumerable.Range(0, 300).Select(number => Keys.State(GrainId.Create("tally", $"{number:D300}"), "tally"))];
+        await Task.WhenAll(many.Select(state => world.Keyspace.PutAsync(state, "1:1")));
+
+        // The backup has 2, because an empty grain would save 1.
+        await Tally("eu").AddAsync();
+        await BackUpAndDamageAsync(Kind.MissingOnly);
+        await Task.WhenAll(many.Select(state => world.Keyspace.DeleteAsync(state)));
+        await Task.WhenAll(Tally("eu").AddWhenDeactivatedAsync(), Tally("eu", "bystander").AddWhenDeactivatedAsync());
+
+        await RestoreAsync(Kind.MissingOnly);
+
+        Assert.Equal(2, await Tally("eu").GetAsync());
+        Assert.Equal(1, await Tally("eu", "bystander").GetAsync());
+        Assert.Equal(0, await world.Keyspace.CountAsync("app/discarded/"));
+    }
+
+    [Fact]
+    public async Task A_silo_without_a_record_is_found_by_its_membership_or_at_least_cannot_overwrite_the_restored_state()
+    {
+        using var store = new InMemoryMultiDc();
+        var denial = WriteFault.Reject(RejectionReason.AccessDenied);
+        var faults = new ClientFaults { OnWrite = (_, write) => write.Key.Span.StartsWith("app/running/"u8) ? denial : null };
+        await using var host = await Silos.AppHost.StartAsync(builder => builder.UseOrleans(silo =>
+        {
+            builder.Configuration.AddCommandLine(["MultiDc:Application=app"]);
+            silo.Services.AddSingleton(store.CreateClient(faults)).AddSingleton(new Notes());
+            World.KeepClasses(silo, typeof(TallyGrain));
+            silo.UseMultiDcClustering().AddMultiDcGrainStorageAsDefault();
+        }));
+        var tally = host.Grains.GetGrain<ITallyGrain>("ada");
+        await tally.AddAsync();
+        await Backups.CreateAsync(store.Client);
+        await tally.AddAsync();
+
+        var now = new FakeTimeProvider(DateTimeOffset.UtcNow);
+        var backups = new BackupRepository(folder.Path, now);
+        var refusal = await Assert.ThrowsAsync<BackupException>(() => backups.RestoreAsync(store.Client, new() { Overwrite = true }));
+        Assert.Contains("does not say which grains it has", refusal.Message);
+
+        // It now looks like a silo that has been frozen for long.
+        now.Advance(TimeSpan.FromDays(1));
+        await backups.RestoreAsync(store.Client, new() { Overwrite = true });
+        await Assert.ThrowsAsync<InconsistentStateException>(tally.AddAsync);
+        Assert.Equal(1, await tally.GetAsync());
     }
 
     [Theory, MemberData(nameof(Kinds))]

@@ -182,7 +182,8 @@ public sealed class RuleTests : ProviderTests
             $"{OriginalCaller.Key} {Convert.ToHexString(serializer.SerializeToArray(OriginalCaller.ClaimOf(Given.Ada, Given.Ada)))}",
             Line(keys.GlobalSettings, GlobalSettings.Default with { Off = GlobalSettings.ListOff(["cart"], ["stock"]) }),
             Line(keys.RunningSilo(Guid.Empty), new RunningSilo("eu", Record.Address, "web-1", ["cart"], ["near"], IsAdmitted: true)),
-            Line($"{keys.AllHolds}9", new RestoreHold(["{cart/ada}", "{order/"], ["{cart/ada}"])),
+            Line($"{keys.AllHolds}9", new RestoreHold(["{cart/ada}", "{order/"], Discards: true)),
+            Line($"{keys.DiscardedBy("9")}0", (string[])["{cart/ada}"]),
             Line(keys.SiloStatus("7"), new SiloReport(12, 0, null)
             {
                 Classes = new([], [], [], new Dictionary<string, ushort>())

@@ -52,6 +52,7 @@ public sealed class KeyKindTests
         ("Owner", Application.Owner(Grain), OrleansKeyKind.OfProcess),
         ("SiloStatus", Application.SiloStatus("lease"), OrleansKeyKind.OfProcess),
         ("Hold", $"{Application.AllHolds}1", OrleansKeyKind.OfProcess),
+        ("DiscardedBy", $"{Application.DiscardedBy("1")}0", OrleansKeyKind.OfProcess),
         ("RunningSilo", Application.RunningSilo(Id), OrleansKeyKind.OfProcess),
         ("Consumer", Application.Consumer(new("cart", [])), OrleansKeyKind.Owned),
         ("Entry", Index.Entry(IndexValue.Of("ada")!, ApplicationKeys.TagOf(Grain)), OrleansKeyKind.Owned),

@@ -1,12 +1,11 @@
-using System.Text;
 using MultiDc.Grains;
 using MultiDc.Ring;
 
 namespace MultiDc;
 
 /// <summary>
-/// Decides which requests a keyspace serves while it is restored: those of the restore, and those that keep running processes alive. No
-/// restore writes the keys of the latter. All others get <see cref="RejectionReason.NotReady"/>.
+/// Decides which requests a keyspace serves while it is restored: those of the restore, and those that keep running processes alive (see
+/// <see cref="ProcessRecords"/>). All others get <see cref="RejectionReason.NotReady"/>.
 /// </summary>
 internal static class RestoreGate
 {
@@ -59,31 +58,11 @@ internal static class RestoreGate
         _ => StaysOpen(keyspace, operation.Key.Span),
     };
 
-    // As in the restore, the value's header tells the records of silos from ordinary keys with the same shape.
     private static bool StaysOpen(KeyspaceDescriptor keyspace, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
-        StaysOpen(keyspace, key) && (value.StartsWith("1:"u8) || LockKeys.IsKey(key) || keyspace.Purpose == KeyspacePurpose.Consul);
+        IsServed(ProcessRecords.Of(key, value, ProcessRecords.IsOfConsul(keyspace)));
 
-    // The shapes are stored formats of the Orleans providers and of the Consul API.
-    private static bool StaysOpen(KeyspaceDescriptor keyspace, ReadOnlySpan<byte> key)
-    {
-        if (LockKeys.IsKey(key))
-        {
-            return true;
-        }
+    private static bool StaysOpen(KeyspaceDescriptor keyspace, ReadOnlySpan<byte> key) =>
+        IsServed(ProcessRecords.OfShape(key, ProcessRecords.IsOfConsul(keyspace)));
 
-        if (keyspace.Purpose == KeyspacePurpose.Consul)
-        {
-            return key.StartsWith("session/"u8);
-        }
-
-        var text = Encoding.UTF8.GetString(key);
-        return text.Split('/') switch
-        {
-            [var application, "global" or "running", var tag, ..] => tag == $"{{{application}}}",
-            [_, "clusters", ['{', .., '}'], .. var rest] => rest is ["" or "table"] or ["alive", _],
-            [_, "owners", ['{', ..], ..] => !text.AsSpan(..^1).Contains('}'),
-            [_, "directory", _, _, _] => true,
-            _ => false,
-        };
-    }
+    private static bool IsServed(ProcessRecord record) => record is ProcessRecord.Vital or ProcessRecord.Declared;
 }

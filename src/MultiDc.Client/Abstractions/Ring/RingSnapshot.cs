@@ -156,7 +156,7 @@ public sealed partial record RingSnapshot(
         return this with { Version = Next, Keyspaces = [.. Keyspaces.Append(added).OrderBy(static k => k.Name, StringComparer.Ordinal)] };
     }
 
-    /// <summary>Changes a keyspace. Returns the same snapshot if nothing changes.</summary>
+    /// <summary>Changes a keyspace. Returns the same snapshot if nothing changes, unless a restore ends that has not closed it.</summary>
     /// <exception cref="KeyNotFoundException">There is no such keyspace.</exception>
     /// <exception cref="ArgumentException">The result would not be valid.</exception>
     public RingSnapshot WithChange(string name, KeyspaceChange change)
@@ -164,6 +164,12 @@ public sealed partial record RingSnapshot(
         if (!TryGetKeyspace(name, out var present))
         {
             throw new KeyNotFoundException($"there is no keyspace '{name}'");
+        }
+
+        // The request that closes the keyspace for this restore may still be under way. It cannot close it in a later version.
+        if (change is { EndsRestore: true, Restore: not null } && !present.IsRestoring)
+        {
+            return this with { Version = Next };
         }
 
         var changed = change.ApplyTo(present);

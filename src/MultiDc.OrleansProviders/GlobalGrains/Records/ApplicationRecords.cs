@@ -44,6 +44,10 @@ internal sealed class ApplicationRecords(MultiDcKeyspace keyspace, ApplicationKe
             || await locks.ConfigureAwait(false) != view.StoredLocks.Count;
     }
 
+    /// <summary>The tags of the grains whose memory a hold discards.</summary>
+    public IAsyncEnumerable<string> ReadDiscardedAsync(string hold, CancellationToken cancellationToken) =>
+        keyspace.ScanPagedAsync(keys.DiscardedBy(hold), cancellationToken).SelectMany(static page => StoredValue.JsonOf<string[]>(page));
+
     /// <summary>False if the settings have changed since the view.</summary>
     public async Task<bool> TryWriteAsync(ApplicationView view, GlobalSettings next, CancellationToken cancellationToken) =>
         (await keyspace.BatchAsync(

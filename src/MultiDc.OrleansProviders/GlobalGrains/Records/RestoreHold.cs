@@ -7,18 +7,15 @@ namespace MultiDc.OrleansProviders.GlobalGrains.Records;
 /// MultiDc.Backup writes it, and waits for <see cref="SiloReport.Holds"/>.
 /// </summary>
 /// <param name="Grains">The tags of the grains. An entry without the closing brace stands for all tags that begin with it.</param>
-/// <param name="Discarded">The tags of those that must not write while they are deactivated.</param>
-internal sealed record RestoreHold(string[] Grains, string[] Discarded)
+/// <param name="Discards">True if <see cref="ApplicationKeys.DiscardedBy"/> lists grains that must not write when deactivated.</param>
+internal sealed record RestoreHold(string[] Grains, bool Discards)
 {
     private readonly HashSet<string> tags = [.. Grains];
     private readonly string[] prefixes = [.. Grains.Where(static one => !one.EndsWith('}'))];
-    private readonly HashSet<string> discarded = [.. Discarded];
 
     public bool Covers(GrainId grain)
     {
         var tag = ApplicationKeys.TagOf(grain);
         return tags.Contains(tag) || Array.Exists(prefixes, prefix => tag.StartsWith(prefix, StringComparison.Ordinal));
     }
-
-    public bool Discards(GrainId grain) => discarded.Contains(ApplicationKeys.TagOf(grain));
 }
