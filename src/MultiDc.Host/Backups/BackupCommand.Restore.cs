@@ -5,6 +5,7 @@ using MultiDc.Backup.Undelete;
 using MultiDc.CommandLine;
 using MultiDc.CommandLine.Commands;
 using MultiDc.CommandLine.Loading;
+using MultiDc.OrleansProviders.Shared;
 
 namespace MultiDc.Host.Backups;
 
@@ -54,7 +55,8 @@ internal static partial class BackupCommand
         };
         var prefix = new Option<string?>("--prefix", "-p")
         {
-            Description = "With --missing-only, restore only the keys that begin with this prefix. Default: all keys.",
+            Description = "With --missing-only, restore only the keys that begin with this prefix. To name a grain, use --grain instead. "
+                + "Default: all keys.",
             HelpName = "prefix",
         };
         var dryRun = new Option<bool>("--dry-run")
@@ -97,7 +99,7 @@ internal static partial class BackupCommand
             }
 
             var grain = rollback.Parse(parsed, parsed.GetValue(dryRun));
-            if (grain is not null && Array.Find([missingOnly, overwrite, allowLower, onlyRights], one => parsed.GetValue(one)) is { } mode)
+            if (grain is not null && Array.Find([overwrite, allowLower, onlyRights], one => parsed.GetValue(one)) is { } mode)
             {
                 throw new CommandException(ExitCode.WrongUsage, $"{rollback.Grain.Name} cannot be combined with {mode.Name}");
             }
@@ -105,6 +107,11 @@ internal static partial class BackupCommand
             if (!parsed.GetValue(missingOnly) && (parsed.GetValue(prefix) is not null || (parsed.GetValue(dryRun) && grain is null)))
             {
                 throw new CommandException(ExitCode.WrongUsage, $"{prefix.Name} and {dryRun.Name} require {missingOnly.Name}");
+            }
+
+            if (grain is not null && parsed.GetValue(prefix) is not null)
+            {
+                throw new CommandException(ExitCode.WrongUsage, $"{rollback.Grain.Name} cannot be combined with {prefix.Name}");
             }
 
             if (!parsed.GetValue(missingOnly) && parsed.GetValue(allReminders))
@@ -170,13 +177,14 @@ internal static partial class BackupCommand
                 };
                 if (parsed.GetValue(missingOnly))
                 {
-                    return await RestoreMissingAsync(backups, options, work, progress, cancellationToken).ConfigureAwait(false);
+                    var start = await ChoosePrefixAsync(grain, parsed.GetValue(prefix) ?? "", ReadKeyTypesAsync).ConfigureAwait(false);
+                    return await RestoreMissingAsync(backups, options, start, work, progress, cancellationToken)
+                        .ConfigureAwait(false);
                 }
 
                 if (grain is not null)
                 {
-                    var request = grain.Resolve(
-                        await backups.ReadKeyTypesAsync(work.Client, options, grain.Application, cancellationToken).ConfigureAwait(false));
+                    var request = grain.Resolve(await ReadKeyTypesAsync(grain.Application).ConfigureAwait(false));
                     var result = await AwaitAsync(backups.RollBackGrainAsync(work.Client, options, request, cancellationToken), progress)
                         .ConfigureAwait(false);
                     GrainRollbackOptions.Report(surroundings.Out, connecting.IsJson(parsed), chosenId, request, result);
@@ -188,15 +196,18 @@ internal static partial class BackupCommand
                     : backups.RestoreAsync(work.Client, options, cancellationToken);
                 await AwaitAsync(restoring, progress).ConfigureAwait(false);
                 return ExitCode.Done;
+
+                Task<GrainKeyTypes> ReadKeyTypesAsync(string application) =>
+                    backups.ReadKeyTypesAsync(work.Client, options, application, cancellationToken);
             }
 
             async Task<ExitCode> RestoreMissingAsync(
-                BackupRepository backups, RestoreOptions options, ClientWork work, ProgressLine progress,
+                BackupRepository backups, RestoreOptions options, string start, ClientWork work, ProgressLine progress,
                 CancellationToken cancellationToken)
             {
                 var report = new MissingKeysReport(surroundings.Out, connecting.IsJson(parsed));
                 var isDryRun = parsed.GetValue(dryRun);
-                var request = new MissingKeysRequest(Encoding.UTF8.GetBytes(parsed.GetValue(prefix) ?? ""), isDryRun ? List : null)
+                var request = new MissingKeysRequest(Encoding.UTF8.GetBytes(start), isDryRun ? List : null)
                 {
                     AllReminders = parsed.GetValue(allReminders),
                 };
@@ -219,5 +230,32 @@ internal static partial class BackupCommand
                 }
             }
         });
+    }
+
+    // A prefix is part of a stored key, where the number 66 is 42. Whoever has typed 42 there may have meant another grain.
+    private static async Task<string> ChoosePrefixAsync(
+        GrainToRollBack? grain, string prefix, Func<string, Task<GrainKeyTypes>> readKeyTypes)
+    {
+        if (grain is not null)
+        {
+            return grain.Resolve(await readKeyTypes(grain.Application).ConfigureAwait(false)).States;
+        }
+
+        if (prefix.Split('/') is not [var application, "state", ['{', ..] type, [.., '}'] key, ..]
+            || ApplicationKeys.GrainOf($"{type}/{key}") is not { } stored)
+        {
+            return prefix;
+        }
+
+        var types = await readKeyTypes(application).ConfigureAwait(false);
+        if (types.Read($"{stored}") is [var typed] && typed.Grain != stored)
+        {
+            throw new CommandException(
+                ExitCode.WrongUsage,
+                $"the prefix has the keys of grain {Shown.Quoted(types.Show(stored))}, not of {Shown.Quoted($"{stored}")}, because Orleans "
+                    + $"stores numbers as hexadecimal. Name the grain with --application {application} and --grain. Nothing was changed");
+        }
+
+        return prefix;
     }
 }

@@ -13,7 +13,7 @@ internal sealed class GrainRollbackOptions
     public Option<string?> Grain { get; } = new("--grain")
     {
         Description = "Roll back one Orleans grain: its states and reminders become what they are in the backup. Requires --application. "
-            + TypedGrain.Forms,
+            + "With --missing-only, restore only its missing keys. " + TypedGrain.Forms,
         HelpName = "type/key",
     };
 

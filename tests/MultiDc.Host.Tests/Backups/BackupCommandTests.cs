@@ -62,6 +62,7 @@ public sealed class BackupCommandTests : IAsyncLifetime, IDisposable
     [InlineData("--application shop", "TYPE/KEY")]
     [InlineData("--application shop --grain order/a --overwrite", "cannot be combined with --overwrite")]
     [InlineData("--application shop --grain order/a --prefix shop/", "require --missing-only")]
+    [InlineData("--application shop --grain order/a --missing-only --prefix shop/", "cannot be combined with --prefix")]
     [InlineData("--max-rate fast", "'fast' is not a number of bytes")]
     [InlineData("--keyspace none", $"multidc: backup {Id} has no keyspace 'none', but 'orders', 'other'\n")]
     [InlineData("--as copy", "multidc: --as requires exactly one keyspace, not 2: choose it with --keyspace\n")]
@@ -298,6 +299,27 @@ public sealed class BackupCommandTests : IAsyncLifetime, IDisposable
             stored is null ? "the string '42' (stored as 'order/42'), or the integer '42' (stored as 'order/2A')"
                 : $"grain 'order/{(typed == "order/66" ? 66 : 42)}' of 'shop' was rolled back",
             output + error);
+    }
+
+    [Theory]
+    [InlineData("integer", "--application shop --grain order/42", "2A")]
+    [InlineData("integer", "--application shop --grain order/66", "42")]
+    [InlineData("integer", "--prefix shop/state/{order/2A}/", "2A")]
+    [InlineData("string", "--prefix shop/state/{order/42}/", "42")]
+    [InlineData("integer", "--prefix shop/state/{order/42}/", null)]
+    public async Task The_missing_keys_of_the_grain_that_is_meant_come_back_or_none(string recorded, string options, string? stored)
+    {
+        string[] states = ["shop/state/{order/2A}/order", "shop/state/{order/42}/order"];
+        Put("1:saved", states);
+        Put($$"""1:{"order":"{{recorded}}"}""", "shop/keytypes");
+        await run.DoAsync("create");
+        Put(null, states);
+
+        var (exitCode, _, error) = await run.RunAsync("restore", ["--missing-only", .. options.Split(' ')]);
+
+        Assert.Equal(stored is null ? [] : [$"shop/state/{{order/{stored}}}/order"], states.Where(Orders.ContainsKey));
+        Assert.Equal(stored is null ? 2 : 0, exitCode);
+        Assert.Equal(stored is null, error.Contains("grain 'order/66', not of 'order/42'", StringComparison.Ordinal));
     }
 
     [Fact]
