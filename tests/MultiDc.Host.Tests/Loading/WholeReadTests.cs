@@ -12,7 +12,8 @@ namespace MultiDc.Host.Tests.Loading;
 [Trait("Group", "faults")]
 public sealed class WholeReadTests(ITestOutputHelper output)
 {
-    private const int ReadsOfEachKind = 4;
+    private const int Stages = 10;
+    private const int ReadsOfEachKind = 2;
 
     private static readonly string[] Datacenters = ["dc1", "dc2", "dc3"];
 
@@ -24,15 +25,20 @@ public sealed class WholeReadTests(ITestOutputHelper output)
         await using var bank = await SnapshotBank.OpenAsync(cluster.ClientIn("dc1").Keyspace("default"), "account/");
         bank.StartWriters();
 
-        var faults = DisturbAsync(cluster);
-        for (var reads = 0; reads < 1000 || !faults.IsCompleted; reads += 2 * ReadsOfEachKind * Datacenters.Length)
+        // Each stage has a fault of its own, so that the faults accompany all reads, however fast these are.
+        for (var stage = 0; stage < Stages; stage++)
         {
-            await Task.WhenAll(Datacenters.Select(cluster.ClientIn).SelectMany(client =>
-                new[] { CheckExportsAsync(client), bank.CheckScansAsync(client, ReadsOfEachKind) }));
-            output.WriteLine($"{DateTime.UtcNow:T} the round after {reads} reads has ended, and the faults are {faults.Status}");
-        }
+            var fault = stage == Stages / 2 ? SplitAsync(cluster) : KillLeaderAsync(cluster, $"account/{stage}");
+            var reads = 0;
+            for (; reads < 1000 / Stages || !fault.IsCompleted; reads += 2 * ReadsOfEachKind * Datacenters.Length)
+            {
+                await Task.WhenAll(Datacenters.Select(cluster.ClientIn).SelectMany(client =>
+                    new[] { CheckExportsAsync(client), bank.CheckScansAsync(client, ReadsOfEachKind) }));
+            }
 
-        await faults;
+            await fault;
+            output.WriteLine($"stage {stage} had {reads} scans and exports");
+        }
     }
 
     private static async Task CheckExportsAsync(IMultiDcClient client)
@@ -55,20 +61,18 @@ public sealed class WholeReadTests(ITestOutputHelper output)
         }
     }
 
-    private static async Task DisturbAsync(MultiDcTestCluster cluster)
+    private static async Task SplitAsync(MultiDcTestCluster cluster)
     {
-        await KillLeaderAsync(cluster);
         await cluster.WaitAsync(
             "the split begins", () => cluster.Client.SplitKeyspaceAsync("default", new() { ShardCount = 8 }),
             static report => report.Failure is null, static report => $"{report.Failure}");
         await cluster.Client.WaitForSplitAsync("default");
         Assert.Equal(8, (await cluster.Client.ListKeyspacesAsync())!.Single(static one => one.Name == "default").ShardCount);
-        await KillLeaderAsync(cluster);
     }
 
-    private static async Task KillLeaderAsync(MultiDcTestCluster cluster)
+    private static async Task KillLeaderAsync(MultiDcTestCluster cluster, string key)
     {
-        var lost = await cluster.FindLeaderAsync("default", "account/0");
+        var lost = await cluster.FindLeaderAsync("default", key);
         await cluster.KillAsync(lost);
         await cluster.SettledAsync(() => cluster.Client.PutAsync("default", "other", "1"));
         await cluster.RestartAsync(lost);
