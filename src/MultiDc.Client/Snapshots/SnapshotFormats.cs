@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using MultiDc.Client.Files;
 
 namespace MultiDc.Client.Snapshots;
@@ -14,19 +15,26 @@ internal static class SnapshotFormats
 
     public static long SizeOf(ReadOnlyMemory<byte> key, KeyValueEntry? entry) => OverheadBytes + key.Length + (entry?.Value.Length ?? 0);
 
+    // Every entry of a large scan passes here, so its numbers take one call of the stream, and its bytes one array.
     private static void Write(BinaryWriter writer, KeyValueEntry entry)
     {
-        Write(writer, entry.Key.Span);
-        Write(writer, entry.Value.Span);
-        writer.Write(entry.CreateRevision.Value);
-        writer.Write(entry.ModifyRevision.Value);
-        writer.Write(entry.Version);
-        writer.Write(entry.Lease.Value);
+        var header = new EntryHeader(
+            entry.Key.Length, entry.Value.Length, entry.CreateRevision.Value, entry.ModifyRevision.Value, entry.Version, entry.Lease.Value);
+        writer.Write(MemoryMarshal.AsBytes(new ReadOnlySpan<EntryHeader>(in header)));
+        writer.Write(entry.Key.Span);
+        writer.Write(entry.Value.Span);
     }
 
-    private static KeyValueEntry ReadEntry(BinaryReader reader) => new(
-        ReadBytes(reader), ReadBytes(reader), new(reader.ReadUInt64()), new(reader.ReadUInt64()), reader.ReadUInt64(),
-        new(reader.ReadUInt64()));
+    private static KeyValueEntry ReadEntry(BinaryReader reader)
+    {
+        var header = default(EntryHeader);
+        reader.ReadExactly(MemoryMarshal.AsBytes(new Span<EntryHeader>(ref header)));
+        var bytes = new byte[header.KeyLength + header.ValueLength];
+        reader.ReadExactly(bytes);
+        return new(
+            bytes.AsMemory(0, header.KeyLength), bytes.AsMemory(header.KeyLength), new(header.Created), new(header.Modified),
+            header.Version, new(header.Lease));
+    }
 
     // No key has revision zero, so that stands for an absent one.
     private static void Write(BinaryWriter writer, ShardChange change)
@@ -61,4 +69,6 @@ internal static class SnapshotFormats
     }
 
     private static ReadOnlyMemory<byte> ReadBytes(BinaryReader reader) => reader.ReadBytes(reader.ReadInt32());
+
+    private readonly record struct EntryHeader(int KeyLength, int ValueLength, ulong Created, ulong Modified, ulong Version, ulong Lease);
 }
