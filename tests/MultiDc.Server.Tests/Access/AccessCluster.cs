@@ -87,7 +87,11 @@ public sealed class AccessCluster : IAsyncLifetime
     {
         foreach (var role in roles)
         {
-            Assert.Null((await RightsOf(cluster).GrantAsync(role)).Failure);
+            // The grain is called directly, so nothing else repeats a call that a busy silo has refused.
+            var reply = await cluster.WaitAsync(
+                "the grant is served", () => RightsOf(cluster).GrantAsync(role),
+                static one => one.Failure is not Rejected { Reason: RejectionReason.Overloaded }, static one => $"{one.Failure}");
+            Assert.Null(reply.Failure);
         }
 
         await WaitUntilGrantedAsync(cluster, roles);

@@ -57,7 +57,7 @@ public sealed class ReserveTests
             Hex(new WriteRequest(default, default, null!, default) { HasPriority = true }));
         Assert.Equal("20E84001810000000000000000C1010103010101010101C101E0", Hex(new ReadRequest(default, default) { HasPriority = true }));
         Assert.Equal(
-            "20E84001C1010105810000000000000000C10101010101C1010101090301010301010101C1010101C10102010101E0",
+            "20E84001C1010105810000000000000000C10101010101C1010101090301010301010101C1010101C10102010101C101E0",
             Hex(new ScanRequest(default, null, 1, default) { HasPriority = true }));
 
         string Hex<T>(T request) => Convert.ToHexString(serializer.SerializeToArray(request));
