@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Time.Testing;
 using MultiDc.Client;
 using MultiDc.CommandLine.Loading;
+using MultiDc.Grains;
 using MultiDc.Host.Tests.Commands;
 
 namespace MultiDc.Host.Tests.Loading;
@@ -103,6 +104,58 @@ public sealed class LostRowTests : IDisposable
         }
 
         Assert.Equal("permanent", (await Keyspace.ScanAsync("").SingleAsync()).KeyText());
+    }
+
+    [Theory]
+    [InlineData("csv")]
+    [InlineData("jsonl")]
+    public async Task Loading_an_export_takes_nothing_from_running_processes(string format)
+    {
+        string[] held = ["multidc.lock/{job}", "shop/owners/{cart/ada}", "leader"];
+        await Keyspace.PutAsync("fleet/owners/{42}", "ada");
+        await HoldAllAsync("1:{}");
+        Assert.Equal(0, (await command.RunAsync("export", "--format", format)).ExitCode);
+        await HoldAllAsync("1:{\"later\":1}");
+        await Keyspace.DeleteAsync("fleet/owners/{42}");
+        using var exported = new MemoryStream(command.RawOut);
+        command.InputStream = exported;
+
+        var (exitCode, output, error) = await command.RunAsync("load", "-", "--key", "key", "--value", "value");
+
+        Assert.True(exitCode == 0, error);
+        var values = await Task.WhenAll(held.Select(key => Keyspace.GetStringAsync(key)));
+        Assert.All(values, static one => Assert.Equal("1:{\"later\":1}", one));
+        Assert.Equal("ada", await Keyspace.GetStringAsync("fleet/owners/{42}"));
+        Assert.StartsWith("1 row loaded, 3 left out as locks", output, StringComparison.Ordinal);
+
+        async Task HoldAllAsync(string value)
+        {
+            await Task.WhenAll(Keyspace.PutAsync(held[0], value), Keyspace.PutAsync(held[1], value));
+            var grant = new GrantLeaseOperation("leader"u8.ToArray(), TimeSpan.FromHours(1));
+            var lease = Assert.IsAssignableFrom<Applied>(await store.Client.WriteAsync("default", grant)).LeaseOf();
+            await Keyspace.WriteAsync((PutOperation)Do.Put("leader", value) with { Lease = lease });
+        }
+    }
+
+    [Fact]
+    public async Task An_export_keeps_its_spaces_after_a_spreadsheet_has_removed_the_quotes()
+    {
+        command.Input = "key;value;multidc.expires\r\na;  pad  ;\r\na ;other;\r\n";
+
+        var (exitCode, _, error) = await command.RunAsync("load", "-", "--key", "key", "--value", "value");
+
+        Assert.True(exitCode == 0, error);
+        Assert.Equal(("  pad  ", "other"), (await Keyspace.GetStringAsync("a"), await Keyspace.GetStringAsync("a ")));
+    }
+
+    [Fact]
+    public async Task An_export_without_its_value_column_gets_a_notice()
+    {
+        command.Input = "key,value,multidc.expires\na,v,\n";
+
+        var (_, _, error) = await command.RunAsync("load", "-", "--key", "key", "--dry-run");
+
+        Assert.Contains("--value value", error, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -63,6 +63,19 @@ public sealed class SpreadsheetTextTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData("-54", "-54")]
+    [InlineData("-0.50", "-0.50")]
+    [InlineData("'-54", "''-54")]
+    [InlineData("-54\n", "'-54\n")]
+    [InlineData("-5-4", "'-5-4")]
+    [InlineData("+54", "'+54")]
+    public void Only_a_negative_number_stays_a_number(string text, string exported)
+    {
+        Assert.Equal(exported, SpreadsheetText.Protect(text));
+        Assert.Equal(text, SpreadsheetText.Unprotect(exported));
+    }
+
     [Fact]
     public async Task What_is_not_text_is_named_and_left_out()
     {

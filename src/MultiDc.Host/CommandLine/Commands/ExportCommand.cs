@@ -75,8 +75,7 @@ internal static class ExportCommand
                     }
 
                     var (key, value) = (Encoding.UTF8.GetString(entry.Key.Span), Encoding.UTF8.GetString(entry.Value.Span));
-                    var end = await expiries.ReadAsync(entry, cancellationToken).ConfigureAwait(false);
-                    var expires = end is null ? "" : ExpiryColumn.Format(end.Value);
+                    var expires = await expiries.ReadAsync(entry, cancellationToken).ConfigureAwait(false);
                     if (csv is not null)
                     {
                         WriteRecord(csv, key, value, expires);
@@ -87,7 +86,7 @@ internal static class ExportCommand
                         {
                             json.WriteString("key", key);
                             json.WriteString("value", value);
-                            if (end is not null)
+                            if (expires.Length > 0)
                             {
                                 json.WriteString(ExpiryColumn.Name, expires);
                             }

@@ -244,12 +244,18 @@ internal static class LoadCommand
                     {
                         writer.WriteString("expires", expires);
                     }
+
+                    if (row.IsOfProcess(isOfConsul: false))
+                    {
+                        writer.WriteBoolean("ofProcess", true);
+                    }
                 });
             }
             else
             {
                 var expiry = row.Expires is { } expires ? $"\texpires {ExpiryColumn.Format(expires)}" : "";
-                surroundings.Out.WriteLine($"{Shown.Of(row.KeyBytes)}\t{Shown.Of(row.ValueBytes)}{expiry}");
+                var remark = row.IsOfProcess(isOfConsul: false) ? "\tleft out: it belongs to a running process" : expiry;
+                surroundings.Out.WriteLine($"{Shown.Of(row.KeyBytes)}\t{Shown.Of(row.ValueBytes)}{remark}");
             }
         }
     }

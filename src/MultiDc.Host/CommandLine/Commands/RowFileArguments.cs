@@ -48,7 +48,7 @@ internal sealed class RowFileArguments
 
     private readonly Option<bool> keepSpaces = new("--keep-spaces")
     {
-        Description = "Keep spaces and tabs around CSV fields. Whitespace inside quotes is always kept.",
+        Description = "Keep spaces and tabs around CSV fields. Whitespace inside quotes, and in an export, is always kept.",
     };
 
     public RowFileArguments()

@@ -20,7 +20,7 @@ internal static class CsvRowReader
         var buffer = new ArrayBufferWriter<byte>();
         using var json = new Utf8JsonWriter(buffer, RowRules.Writing);
         var valueIndex = options.ValueColumn is { } wanted ? ValueColumn.Find(header.Columns, wanted) : -1;
-        var expiryIndex = ValueColumn.Find(header.Columns, ExpiryColumn.Name);
+        var expiryIndex = header.ExpiryIndex;
         while (true)
         {
             var (more, tooLong) = ReadNext(csv);

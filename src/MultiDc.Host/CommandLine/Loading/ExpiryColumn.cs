@@ -7,6 +7,9 @@ internal static class ExpiryColumn
 {
     public const string Name = "multidc.expires";
 
+    /// <summary>Stands for the time of a key that lives as long as a process renews its lease.</summary>
+    public const string OfLease = "lease";
+
     private static readonly string[] Forms = ["yyyy-MM-dd'T'HH:mm:ss.FFFFFFF'Z'", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFzzz"];
 
     public static string Format(DateTimeOffset time) =>
@@ -18,6 +21,11 @@ internal static class ExpiryColumn
         if (line is not Row row || text.Length == 0)
         {
             return line;
+        }
+
+        if (text == OfLease)
+        {
+            return row with { HasLease = true };
         }
 
         return DateTimeOffset.TryParseExact(text, Forms, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)

@@ -3,29 +3,34 @@ using MultiDc.Ring;
 
 namespace MultiDc.CommandLine.Loading;
 
-/// <summary>Finds out when the keys of a scan expire, with few requests and in bounded memory.</summary>
+/// <summary>Finds out when the keys of a scan expire, with few requests.</summary>
 internal sealed class ExpiryReader(IMultiDcClient client, string keyspace, TimeSpan timeout, TimeProvider time)
 {
-    private const int MaxReadings = 10_000;
-
-    // A shard's clock pauses during an election, and a lease can be renewed.
+    // A shard's clock pauses during an election.
     private static readonly TimeSpan ReadingLifetime = TimeSpan.FromSeconds(5);
 
-    // All times to live of a shard are deadlines on one clock, so they share a reading. Each lease has its own.
-    private readonly Dictionary<(int Shard, LeaseId Lease), Reading> readings = [];
+    // All times to live of a shard are deadlines on one clock, so they share a reading.
+    private readonly Dictionary<int, Reading> readings = [];
     private KeyspaceDescriptor? shards;
     private long readSince;
 
-    /// <summary>Null if the key never expires. For a key with a lease, this is when the lease ends unless it is renewed.</summary>
+    /// <summary>Returns the text for the <see cref="ExpiryColumn"/>, which is empty if the key never expires.</summary>
     /// <exception cref="MultiDcUnavailableException">A request was not served.</exception>
-    public async ValueTask<DateTimeOffset?> ReadAsync(KeyValueEntry entry, CancellationToken cancellationToken)
+    public async ValueTask<string> ReadAsync(KeyValueEntry entry, CancellationToken cancellationToken)
     {
         if (entry.Lease.IsNone)
         {
-            return null;
+            return "";
         }
 
-        if (shards is null || readings.Count == MaxReadings || time.GetElapsedTime(readSince) > ReadingLifetime)
+        return KeyExpiry.IsDeadline(entry.Lease)
+            ? ExpiryColumn.Format(await ReadEndAsync(entry, cancellationToken).ConfigureAwait(false))
+            : ExpiryColumn.OfLease;
+    }
+
+    private async ValueTask<DateTimeOffset> ReadEndAsync(KeyValueEntry entry, CancellationToken cancellationToken)
+    {
+        if (shards is null || time.GetElapsedTime(readSince) > ReadingLifetime)
         {
             shards = (await client.ListKeyspacesAsync(cancellationToken).ConfigureAwait(false))?.FirstOrDefault(one => one.Name == keyspace)
                 ?? throw new MultiDcUnavailableException(RejectionReason.Unavailable, "no datacenter returned the keyspace");
@@ -33,9 +38,8 @@ internal sealed class ExpiryReader(IMultiDcClient client, string keyspace, TimeS
             readSince = time.GetTimestamp();
         }
 
-        var isDeadline = KeyExpiry.IsDeadline(entry.Lease);
-        var source = (shards.ShardOf(entry.Key.Span).Number, isDeadline ? default : entry.Lease);
-        if (readings.TryGetValue(source, out var known))
+        var shard = shards.ShardOf(entry.Key.Span).Number;
+        if (readings.TryGetValue(shard, out var known))
         {
             return known.End.AddMilliseconds((long)entry.Lease.Value - (long)known.Lease.Value);
         }
@@ -48,9 +52,9 @@ internal sealed class ExpiryReader(IMultiDcClient client, string keyspace, TimeS
 
         // A deadline that has passed says nothing about the clock.
         var end = time.GetUtcNow() + (reply.Lease?.Remaining ?? TimeSpan.Zero);
-        if (reply.Lease is not null || !isDeadline)
+        if (reply.Lease is not null)
         {
-            readings[source] = new(entry.Lease, end);
+            readings[shard] = new(entry.Lease, end);
         }
 
         return end;

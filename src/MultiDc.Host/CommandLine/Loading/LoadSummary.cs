@@ -15,6 +15,9 @@ internal sealed record LoadSummary
     /// <summary>Rows that were left out, because their time to live had ended.</summary>
     public long Expired { get; init; }
 
+    /// <summary>Rows that were left out, because their keys belong to running processes.</summary>
+    public long OfProcesses { get; init; }
+
     /// <summary>Lines that were no rows.</summary>
     public required long Skipped { get; init; }
 

@@ -149,7 +149,9 @@ internal sealed class RowFile : IDisposable
         }
 
         Reading = Describe(header, usual);
-        return CsvRowReader.Read(text, header, options);
+
+        // An export quotes the spaces around a value, but a spreadsheet saves them without the quotes.
+        return CsvRowReader.Read(text, header, options with { KeepSpaces = options.KeepSpaces || header.ExpiryIndex >= 0 });
     }
 
     private string? Describe(CsvHeader header, char usual)
@@ -168,6 +170,11 @@ internal sealed class RowFile : IDisposable
         if (header.Columns[header.KeyIndex] is var key && key != options.KeyColumn)
         {
             unusual.Add($"the key column {Shown.Quoted(key)}");
+        }
+
+        if (header.ExpiryIndex >= 0 && options.ValueColumn is null)
+        {
+            unusual.Add("whole rows as values that never expire, although it is an export. Add '--value value' to load it as it was");
         }
 
         return unusual.Count == 0 ? null : $"{Name} is read with {string.Join(" and ", unusual)}";

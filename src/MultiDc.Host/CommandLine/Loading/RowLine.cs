@@ -23,12 +23,18 @@ internal sealed record Row(long LineNumber, byte[] KeyBytes, byte[] ValueBytes) 
     /// <summary>Null if the key never expires.</summary>
     public DateTimeOffset? Expires { get; init; }
 
+    /// <summary>True if a process held the key with a lease when it was exported.</summary>
+    public bool HasLease { get; init; }
+
     public string Key => Encoding.UTF8.GetString(KeyBytes);
 
     public string ValueJson => Encoding.UTF8.GetString(ValueBytes);
 
-    public bool Equals(Row? other) =>
-        other is not null && (LineNumber, Key, ValueJson, Expires) == (other.LineNumber, other.Key, other.ValueJson, other.Expires);
+    /// <summary>True for a lock, a claim or the like. As in a restore, writing it could take it from the process that has it now.</summary>
+    public bool IsOfProcess(bool isOfConsul) => HasLease || ProcessRecords.Of(KeyBytes, ValueBytes, isOfConsul) != ProcessRecord.None;
+
+    public bool Equals(Row? other) => other is not null
+        && (LineNumber, Key, ValueJson, Expires, HasLease) == (other.LineNumber, other.Key, other.ValueJson, other.Expires, other.HasLease);
 
     public override int GetHashCode() => LineNumber.GetHashCode();
 }

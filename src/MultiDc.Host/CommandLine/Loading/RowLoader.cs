@@ -64,6 +64,8 @@ internal sealed class RowLoader(ClientWork work, string keyspace, Surroundings s
         var reporting = ReportAsync();
         var (rows, skipped, skippedLines) = (0L, 0L, new LineNumbers());
         var expired = 0L;
+        var ofProcesses = 0L;
+        var isOfConsul = found is not null && ProcessRecords.IsOfConsul(found);
         RowProblem? endedBy = null;
         var checkedRows = Digest is null ? null : new CheckedRows(Digest);
         try
@@ -78,7 +80,7 @@ internal sealed class RowLoader(ClientWork work, string keyspace, Surroundings s
         }
 
         var (loaded, rejected, unknown) = writer.Counts;
-        if (before + loaded + expired < rows)
+        if (before + loaded + expired + ofProcesses < rows)
         {
             checkpoint?.Save(before + writer.WrittenWithoutGap);
         }
@@ -92,12 +94,13 @@ internal sealed class RowLoader(ClientWork work, string keyspace, Surroundings s
             Loaded = loaded,
             LoadedBefore = before,
             Expired = expired,
+            OfProcesses = ofProcesses,
             CheckpointRows = checkpoint?.Rows ?? 0,
             Skipped = skipped,
             SkippedLines = skipped > 0 ? skippedLines : null,
             Rejected = rejected,
             Unknown = unknown,
-            NotTried = Math.Max(0, (Digest?.Rows ?? rows) - before - loaded - expired - rejected - unknown),
+            NotTried = Math.Max(0, (Digest?.Rows ?? rows) - before - loaded - expired - ofProcesses - rejected - unknown),
             Elapsed = surroundings.Time.GetElapsedTime(startedAt),
             FirstFailure = writer.Failure,
             EndedBy = endedBy,
@@ -136,9 +139,15 @@ internal sealed class RowLoader(ClientWork work, string keyspace, Surroundings s
             }
         }
 
-        // A checkpoint does not count the expired rows, so a resumed load can repeat as many rows, but never misses one.
+        // A checkpoint does not count the rows that are left out, so a resumed load can repeat as many rows, but never misses one.
         ValueTask<bool> AddAsync(Row row)
         {
+            if (row.IsOfProcess(isOfConsul))
+            {
+                ofProcesses++;
+                return new(!cancellationToken.IsCancellationRequested);
+            }
+
             var left = row.Expires - surroundings.Time.GetUtcNow();
             if (left <= TimeSpan.Zero)
             {

@@ -400,6 +400,11 @@ internal sealed class JsonResultWriter(TextWriter output) : IResultWriter
         {
             json.WriteNumber("expired", summary.Expired);
         }
+
+        if (summary.OfProcesses > 0)
+        {
+            json.WriteNumber("ofProcesses", summary.OfProcesses);
+        }
     });
 
     private void Line(Action<Utf8JsonWriter> write) => JsonLine.Write(output, write);

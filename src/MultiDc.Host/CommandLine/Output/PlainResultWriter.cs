@@ -442,6 +442,7 @@ internal sealed class PlainResultWriter(TextWriter output, TextWriter error, boo
 
         AddUnlessZero(summary.LoadedBefore, "loaded before");
         AddUnlessZero(summary.Expired, "expired");
+        AddUnlessZero(summary.OfProcesses, "left out as locks or other keys of running processes");
         AddUnlessZero(summary.Rejected, "rejected");
         AddUnlessZero(summary.Unknown, "unknown");
         AddUnlessZero(summary.NotTried, "not tried");
