@@ -240,7 +240,7 @@ public sealed class LargeStateTests : ProviderTests
     [Fact]
     public async Task A_copy_whose_mark_is_in_another_range_is_refused_and_leaves_nothing()
     {
-        var ranges = KeyspaceDescriptor.OfRanges("ranged", ["shop/d"u8.ToArray()]);
+        var ranges = KeyspaceDescriptor.OfRanges("ranged", ["shop/d"u8.ToArray()]) with { HasTransactions = false };
         Assert.IsAssignableFrom<Applied>(await Store.Client.CreateKeyspaceAsync(ranges));
         Use("ranged");
         await Assert.ThrowsAsync<MultiDcRejectedException>(
