@@ -59,7 +59,7 @@ public sealed class SpreadsheetTextTests : IDisposable
     {
         foreach (var text in Table.SelectMany(static row => new[] { row.Key, row.Value }).Concat(["'", "''", "''=", "'a", "="]))
         {
-            Assert.Equal(text, SpreadsheetText.Unprotect(SpreadsheetText.Protect(text)));
+            Assert.Equal(text, Unprotect(Protect(text)));
         }
     }
 
@@ -72,8 +72,8 @@ public sealed class SpreadsheetTextTests : IDisposable
     [InlineData("+54", "'+54")]
     public void Only_a_negative_number_stays_a_number(string text, string exported)
     {
-        Assert.Equal(exported, SpreadsheetText.Protect(text));
-        Assert.Equal(text, SpreadsheetText.Unprotect(exported));
+        Assert.Equal(exported, Protect(text));
+        Assert.Equal(text, Unprotect(exported));
     }
 
     [Fact]
@@ -100,6 +100,10 @@ public sealed class SpreadsheetTextTests : IDisposable
         Assert.Equal(65, exitCode);
         Assert.StartsWith($"{file}:2: has no value column 'value'", error, StringComparison.Ordinal);
     }
+
+    private static string Protect(string text) => Encoding.UTF8.GetString(SpreadsheetText.Protect(Encoding.UTF8.GetBytes(text)));
+
+    private static string Unprotect(string text) => Encoding.UTF8.GetString(SpreadsheetText.Unprotect(Encoding.UTF8.GetBytes(text)));
 
     private async Task ExpectBackAsync(string format, (string Key, string Value)[] table)
     {

@@ -50,7 +50,7 @@ internal static class ExportCommand
             using var csv = isCsv ? CsvWriter.Create(stream, CsvOptions, leaveOpen: true) : null;
             if (csv is not null)
             {
-                WriteRecord(csv, "key", "value", ExpiryColumn.Name);
+                WriteRecord(csv, "key"u8, "value"u8, ExpiryColumn.Name);
             }
 
             var leftOut = 0L;
@@ -74,18 +74,17 @@ internal static class ExportCommand
                         continue;
                     }
 
-                    var (key, value) = (Encoding.UTF8.GetString(entry.Key.Span), Encoding.UTF8.GetString(entry.Value.Span));
                     var expires = await expiries.ReadAsync(entry, cancellationToken).ConfigureAwait(false);
                     if (csv is not null)
                     {
-                        WriteRecord(csv, key, value, expires);
+                        WriteRecord(csv, entry.Key.Span, entry.Value.Span, expires);
                     }
                     else
                     {
                         JsonLine.Write(output, json =>
                         {
-                            json.WriteString("key", key);
-                            json.WriteString("value", value);
+                            json.WriteString("key", entry.Key.Span);
+                            json.WriteString("value", entry.Value.Span);
                             if (expires.Length > 0)
                             {
                                 json.WriteString(ExpiryColumn.Name, expires);
@@ -108,7 +107,7 @@ internal static class ExportCommand
         });
     }
 
-    private static void WriteRecord(CsvWriter csv, string key, string value, string expires)
+    private static void WriteRecord(CsvWriter csv, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, string expires)
     {
         csv.WriteField(SpreadsheetText.Protect(key));
         csv.WriteField(SpreadsheetText.Protect(value));

@@ -5,32 +5,27 @@ using System.Text.RegularExpressions;
 namespace MultiDc.CommandLine.Loading;
 
 /// <summary>
-/// Text in CSV files for spreadsheets. A spreadsheet runs what begins with <c>=</c>, <c>+</c>, <c>-</c> or <c>@</c> as a formula, even
-/// within quotes. An apostrophe before it makes it text.
+/// UTF-8 text in CSV files for spreadsheets. A spreadsheet runs what begins with <c>=</c>, <c>+</c>, <c>-</c> or <c>@</c> as a formula,
+/// even within quotes. An apostrophe before it makes it text.
 /// </summary>
 internal static partial class SpreadsheetText
 {
-    private const char Mark = '\'';
+    private const byte Mark = (byte)'\'';
 
     // Some spreadsheets ignore tabs and line breaks before a formula, and take the wide forms of the characters too.
     private static readonly SearchValues<char> Beginnings = SearchValues.Create("=+-@\t\r\n\uFF1D\uFF0B\uFF0D\uFF20");
 
     /// <summary>Adds an apostrophe if the text would be a formula, or looks as if it had got one. Numbers stay summable.</summary>
-    public static string Protect(string text) => NeedsMark(text) && !NegativeNumber().IsMatch(text) ? Mark + text : text;
+    public static ReadOnlySpan<byte> Protect(ReadOnlySpan<byte> text) =>
+        NeedsMark(text) && !NegativeNumber().IsMatch(Encoding.UTF8.GetString(text)) ? (byte[])[Mark, .. text] : text;
 
     /// <summary>The text that was protected.</summary>
-    public static string Unprotect(string text) => text.StartsWith(Mark) && NeedsMark(text[1..]) ? text[1..] : text;
-
-    /// <summary>The same in UTF-8.</summary>
-    public static ReadOnlySpan<byte> Unprotect(ReadOnlySpan<byte> text) =>
-        text is [(byte)Mark, ..] ? Encoding.UTF8.GetBytes(Unprotect(Encoding.UTF8.GetString(text))) : text;
+    public static ReadOnlySpan<byte> Unprotect(ReadOnlySpan<byte> text) => text.StartsWith(Mark) && NeedsMark(text) ? text[1..] : text;
 
     [GeneratedRegex(@"\A-[0-9]+(\.[0-9]+)?\z")]
     private static partial Regex NegativeNumber();
 
-    private static bool NeedsMark(string text)
-    {
-        var begun = text.AsSpan().TrimStart(Mark);
-        return !begun.IsEmpty && Beginnings.Contains(begun[0]);
-    }
+    private static bool NeedsMark(ReadOnlySpan<byte> text) =>
+        Rune.DecodeFromUtf8(text.TrimStart(Mark), out var first, out _) == OperationStatus.Done
+        && first.IsBmp && Beginnings.Contains((char)first.Value);
 }
