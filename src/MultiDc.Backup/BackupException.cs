@@ -39,6 +39,9 @@ public sealed class BackupException(BackupError error, string message, Exception
     public IReadOnlyList<string> Damage { get; init; } = [];
 
     internal bool IsOverload { get; init; }
+
+    /// <summary>True if somebody else has ended a restore. The message then says what has become of its keyspace.</summary>
+    internal bool IsOfEndedRestore { get; init; }
 }
 
 /// <summary>A cancellation whose message says how to go on.</summary>

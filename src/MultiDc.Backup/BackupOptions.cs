@@ -36,7 +36,7 @@ public record BackupOptions
 /// <summary>How a backup is restored.</summary>
 public sealed record RestoreOptions : BackupOptions
 {
-    /// <summary>The backup. Null: the newest.</summary>
+    /// <summary>The backup. Null: the newest, which is refused if a keyspace has an unfinished restore of another backup.</summary>
     public string? BackupId { get; init; }
 
     /// <summary>
@@ -62,4 +62,7 @@ public sealed record RestoreOptions : BackupOptions
 
     /// <summary>Is called with each keyspace as soon as it is restored. So the caller knows these if a later one fails.</summary>
     public Action<RestoredKeyspace>? OnRestored { get; init; }
+
+    /// <summary>True if a command has set <see cref="BackupId"/> itself, for a user who asked for a time or for the newest.</summary>
+    internal bool IsBackupIdImplied { get; init; }
 }

@@ -92,8 +92,10 @@ public sealed class BackupRepository
             {
                 var (manifest, chosen) = Choose(wanted);
                 await CheckSystemAsync(work, wanted, manifest, cancellationToken).ConfigureAwait(false);
-                await CheckOriginAsync(work, wanted, manifest, wanted.Overwrite ? chosen : [], cancellationToken).ConfigureAwait(false);
-                var restored = await new RestoreRun(work, manifest, wanted, chosen).RunAsync(cancellationToken).ConfigureAwait(false);
+                var mustNameSystem = await CheckOriginAsync(work, wanted, manifest, wanted.Overwrite ? chosen : [], cancellationToken)
+                    .ConfigureAwait(false);
+                var restored = await new RestoreRun(work, manifest, wanted, chosen, mustNameSystem).RunAsync(cancellationToken)
+                    .ConfigureAwait(false);
                 return new RestoredBackup(manifest.ToInfo(), restored, work.Progress.Notices);
             },
             CancellationToken.None);
@@ -139,8 +141,11 @@ public sealed class BackupRepository
 
     /// <summary>The key types of an application's grain classes.</summary>
     internal Task<GrainKeyTypes> ReadKeyTypesAsync(
-        IMultiDcClient client, RestoreOptions options, string application, CancellationToken cancellationToken) =>
-        RecordedKeyTypes.ReadAsync(WorkOf(client, options), Choose(options).Chosen, application, cancellationToken);
+        IMultiDcClient client, RestoreOptions options, string application, CancellationToken cancellationToken)
+    {
+        var (manifest, chosen) = Choose(options);
+        return RecordedKeyTypes.ReadAsync(WorkOf(client, options), manifest, chosen, application, cancellationToken);
+    }
 
     /// <summary>Returns one grain to its state in a backup.</summary>
     internal Task<GrainRollbackResult> RollBackGrainAsync(
@@ -187,13 +192,13 @@ public sealed class BackupRepository
         }
     }
 
-    private async Task CheckOriginAsync(
+    private async Task<bool> CheckOriginAsync(
         BackupWork work, RestoreOptions options, BackupManifest backup, IReadOnlyList<(KeyspaceBackup Keyspace, string NewName)> changed,
         CancellationToken cancellationToken)
     {
         var target = await SystemFacts.FindAsync(work, AssumedClusterId, cancellationToken).ConfigureAwait(false);
         var names = changed.Select(static one => one.NewName);
-        await RestoreOrigin.RequireAsync(
+        return await RestoreOrigin.RequireAsync(
                 work, backup, options.FromSystem, target, () => LiveKeys.AnyAsync(work, names, cancellationToken), cancellationToken)
             .ConfigureAwait(false);
     }

@@ -21,6 +21,9 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
     private readonly IMultiDcClient client = work.Client;
     private readonly TimeSpan timeout = work.Timeout;
 
+    /// <summary>The system of the backup, if the user would have to name it to overwrite keys.</summary>
+    public string? UnnamedSystem { get; init; }
+
     /// <summary>Finds a keyspace that exists already. Null if there is none.</summary>
     /// <exception cref="BackupException">It has keys and may not, or does not answer.</exception>
     public async Task<ExistingKeyspace?> FindAsync(string name, CancellationToken cancellationToken) =>
@@ -77,7 +80,11 @@ internal sealed class BackupRestore(BackupWork work, RestoreOptions options, Res
                 BackupError.Rejected,
                 $"keyspace {Shown.Quoted(name)} has keys, so nothing was written to it. Restore under another name with "
                     + $"{work.Words.NewName}, or give {work.Words.Overwrite}: then the keyspace gets exactly the keys of the backup, and "
-                    + "loses all others. To resume an interrupted restore, also name its backup, and only its unfinished keyspaces");
+                    + $"loses all others. {DescribeOrigin()}To resume an interrupted restore, also name its backup, and only its "
+                    + "unfinished keyspaces");
+
+        string DescribeOrigin() => UnnamedSystem is null ? ""
+            : $"The backup is of another system, so that also needs {work.Words.FromSystem} {Shown.Argument(UnnamedSystem)}. ";
     }
 
     /// <summary>

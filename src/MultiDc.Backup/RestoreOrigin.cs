@@ -11,8 +11,9 @@ internal static class RestoreOrigin
     /// <param name="target">The system that is restored into.</param>
     /// <param name="changesLiveData">Finds out whether the restore would change keyspaces that have keys, or permissions.</param>
     /// <param name="cancellationToken">Gives up.</param>
+    /// <returns>True if the restore is allowed only because it changes no live data.</returns>
     /// <exception cref="BackupException">The backup is not of the named system, or the target requires a name.</exception>
-    public static async Task RequireAsync(
+    public static async Task<bool> RequireAsync(
         BackupWork work, BackupManifest backup, string? named, SystemFacts target, Func<Task<bool>> changesLiveData,
         CancellationToken cancellationToken)
     {
@@ -27,12 +28,13 @@ internal static class RestoreOrigin
         var hasOtherName = target.ClusterId.Length > 0 && target.ClusterId != backup.ClusterId;
         if (await IsOfTargetAsync(work, backup, hasOtherName, cancellationToken).ConfigureAwait(false))
         {
-            return;
+            return false;
         }
 
         var both = $"{source}, and the target is "
             + (hasOtherName ? $"the system {Shown.Quoted(target.ClusterId)}" : "not known to be the same system, despite its name");
-        if (named is null && target.RefusesForeignRestores && await changesLiveData().ConfigureAwait(false))
+        var mustBeNamed = named is null && target.RefusesForeignRestores;
+        if (mustBeNamed && await changesLiveData().ConfigureAwait(false))
         {
             throw new BackupException(
                 BackupError.InvalidArgument,
@@ -41,6 +43,7 @@ internal static class RestoreOrigin
         }
 
         work.Progress.Notice($"Backup {both}");
+        return mustBeNamed;
     }
 
     private static async Task<bool> IsOfTargetAsync(

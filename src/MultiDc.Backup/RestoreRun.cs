@@ -1,3 +1,4 @@
+using MultiDc.Backup.Chains;
 using MultiDc.Backup.Exclusion;
 using MultiDc.Ring;
 
@@ -21,13 +22,15 @@ internal sealed class RestoreRun
     private readonly Dictionary<string, HashSet<string>> applications = [];
 
     public RestoreRun(
-        BackupWork work, BackupManifest manifest, RestoreOptions options, IReadOnlyList<(KeyspaceBackup Keyspace, string NewName)> chosen)
+        BackupWork work, BackupManifest manifest, RestoreOptions options, IReadOnlyList<(KeyspaceBackup Keyspace, string NewName)> chosen,
+        bool mustNameSystem)
     {
         (this.work, this.manifest, this.options, this.chosen, progress) = (work, manifest, options, chosen, work.Progress);
         var contents = chosen.SelectMany(static one => one.Keyspace.Parts.Select(static part => part.Sha256).Prepend(one.NewName));
         checkpoints = new(work, options.CheckpointFolder, $"{manifest.Id} {options.AllowLowerRevisions} {string.Join(' ', contents)}");
-        restore = new(work, options, checkpoints);
-        closed = new(work);
+        restore = new(work, options, checkpoints) { UnnamedSystem = mustNameSystem ? manifest.ClusterId : null };
+        var source = new RestoreSource(manifest.Id, options.NewName is null ? null : chosen[0].Keyspace.Settings.Name);
+        closed = new(work, source, isBackupNamed: options is { BackupId: not null, IsBackupIdImplied: false });
     }
 
     /// <exception cref="BackupException">A keyspace is not restored. Those before it are.</exception>
@@ -47,6 +50,8 @@ internal sealed class RestoreRun
     private async Task<IReadOnlyList<RestoredKeyspace>> RestoreAllAsync(GrainHolds holds, CancellationToken cancellationToken)
     {
         await closed.RequireCurrentSilosAsync(cancellationToken).ConfigureAwait(false);
+        var present = await closed.ListAsync(cancellationToken).ConfigureAwait(false);
+        closed.RequireMayTakeOver(present.IntersectBy(chosen.Select(static one => one.NewName), static one => one.Name));
         var unwritten = new List<KeyspaceBackup>();
         var membership = new MembershipRestore(restore, progress);
         var ofMembership = new HashSet<string>();
@@ -67,9 +72,7 @@ internal sealed class RestoreRun
         var existing = await CloseAsync([.. chosen.Where(one => !ofMembership.Contains(one.NewName))], holds, cancellationToken)
             .ConfigureAwait(false);
 
-        // Nobody knows up to which moment salvaged stores have all writes.
-        progress.Notice($"Restoring backup {manifest.Id}"
-            + (manifest.From == DateTimeOffset.UnixEpoch ? "" : $", with all writes before {BackupManifest.Precisely(manifest.From)}"));
+        progress.Notice(DescribeBackup());
         var isNewSystem = chosen.Count == manifest.Keyspaces.Count && chosen.All(static one => one.NewName == one.Keyspace.Settings.Name);
         var restored = new List<RestoredKeyspace>();
         for (var i = 0; i < chosen.Count; i++)
@@ -98,6 +101,18 @@ internal sealed class RestoreRun
         await new BackupRights(work).RestoreIfNewAsync(manifest, isNewSystem, cancellationToken).ConfigureAwait(false);
         done.ForEach(keyspace => checkpoints.Save(keyspace, null));
         return restored;
+    }
+
+    private string DescribeBackup()
+    {
+        // Nobody knows up to which moment salvaged stores have all writes. A restore point is known by the time in its id, and the
+        // slightly earlier time of its writes would select the point before it.
+        if (manifest.From == DateTimeOffset.UnixEpoch || ChainFetch.TimeOf(manifest.Id) is not null)
+        {
+            return $"Restoring backup {manifest.Id}";
+        }
+
+        return $"Restoring backup {manifest.Id}, with all writes before {BackupManifest.Precisely(manifest.From)}";
     }
 
     // Returns the keyspaces that exist. All are closed before the first write, so that a refusal changes nothing.
@@ -210,6 +225,9 @@ internal sealed class RestoreRun
     {
         var into = found ?? await CreateAsync(backup, name, cancellationToken).ConfigureAwait(false);
 
+        // It may have been closed long ago, while other keyspaces were written.
+        await closed.RequireOwnAsync(into.Keyspace, cancellationToken).ConfigureAwait(false);
+
         // If the restore goes on, its first run has seen to the revisions.
         if (!options.AllowLowerRevisions && (options.Overwrite || !into.HasKeys))
         {
@@ -227,7 +245,9 @@ internal sealed class RestoreRun
                     .ConfigureAwait(false);
             }
 
-            var restored = await restore.RunAsync(backup, into, closed, cancellationToken).ConfigureAwait(false);
+            var restored = await closed
+                .WriteWhileOwnAsync(into.Keyspace, stop => restore.RunAsync(backup, into, closed, stop), cancellationToken)
+                .ConfigureAwait(false);
             await (isCreated
                 ? restore.LimitAsync(backup, name, cancellationToken)
                 : new RestoredSettings(work.Client, progress).ApplyAsync(backup.Settings, new(into.Keyspace, wasUsed), cancellationToken))
@@ -241,6 +261,10 @@ internal sealed class RestoreRun
         {
             throw new InterruptedException(Describe("interrupted", isRefused: false), exception, cancellationToken);
         }
+        catch (BackupException exception) when (exception.IsOfEndedRestore)
+        {
+            throw new BackupException(exception.Error, $"{exception.Message}. To restore this backup after all, {rest}", exception);
+        }
         catch (Exception exception) when (exception is BackupException or BackupDamagedException)
         {
             var error = (exception as BackupException)?.Error ?? BackupError.Damaged;
@@ -250,7 +274,7 @@ internal sealed class RestoreRun
         string Describe(string cause, bool isRefused) =>
             $"keyspace {Shown.Quoted(name)} is not restored: {cause}. {DescribeState()}. To continue, "
             + (!isRefused && !options.Overwrite && checkpoints.Read(into.Keyspace) is not null
-                ? $"rerun the {work.Words.Call}. If there is a newer backup by then, add {work.Words.BackupId} {manifest.Id}"
+                ? $"rerun the {work.Words.Call}. If it would choose another backup by then, add {work.Words.BackupId} {manifest.Id}"
                 : rest + (isCreated && backup.HasLimits ? ". Then set the limits of sizes with 'multidc keyspace alter'" : ""));
 
         string DescribeState() => closed.StaysClosed(name)

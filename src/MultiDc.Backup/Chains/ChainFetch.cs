@@ -7,7 +7,11 @@ namespace MultiDc.Backup.Chains;
 internal sealed class ChainFetch(Bucket bucket, BackupFolder folder, Reporter progress)
 {
     /// <summary>Such a backup is named by its newest point, so its name leads to the same points again.</summary>
-    public const string IdFormat = "yyyy-MM-dd'T'HH-mm-ss.fff'Z'";
+    private const string IdFormat = "yyyy-MM-dd'T'HH-mm-ss.fff'Z'";
+
+    /// <summary>The time of the newest point in the backup with this id. Null if the id is not that of such a backup.</summary>
+    public static DateTimeOffset? TimeOf(string id) =>
+        DateTimeOffset.TryParseExact(id, IdFormat, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var at) ? at : null;
 
     /// <exception cref="BackupDamagedException">An object is missing, changed or foreign, or needs another key.</exception>
     public async Task<BackupManifest> RunAsync(PointChoice choice, bool isAll, CancellationToken cancellationToken)

@@ -27,6 +27,24 @@ internal sealed class GrainRollback(BackupWork work, BackupManifest manifest, Gr
 {
     private string[] Prefixes => [request.States, request.CopyMarks, request.Reminders];
 
+    /// <summary>Returns those of the chosen keyspaces that have states or reminders of an application.</summary>
+    /// <exception cref="BackupException">There is none.</exception>
+    /// <exception cref="BackupDamagedException">A part is damaged.</exception>
+    public static (KeyspaceBackup Keyspace, string NewName)[] RequireKeyspacesOf(
+        string application, BackupWork work, BackupManifest manifest, IReadOnlyList<(KeyspaceBackup Keyspace, string NewName)> chosen)
+    {
+        string[] areas = [$"{application}/state/", $"{application}/reminders/"];
+        var matching = chosen.Where(one => areas.Any(area => MissingKeysRequest.Read(work.Folder, one.Keyspace, area).Any())).ToArray();
+        if (matching.Length == 0)
+        {
+            var names = string.Join(" or ", chosen.Select(static one => Shown.Quoted(one.Keyspace.Settings.Name)));
+            throw Refuse($"application {Shown.Quoted(application)} has no keys of grains in keyspace {names} of backup {manifest.Id}. "
+                + $"Check the application's name and {work.Words.Keyspaces}. Nothing was changed");
+        }
+
+        return matching;
+    }
+
     /// <exception cref="BackupException">The grain or its keyspace is not found, the backup is damaged, or a request failed.</exception>
     public async Task<GrainRollbackResult> RunAsync(
         IReadOnlyList<(KeyspaceBackup Keyspace, string NewName)> chosen, CancellationToken cancellationToken)
@@ -53,12 +71,10 @@ internal sealed class GrainRollback(BackupWork work, BackupManifest manifest, Gr
     private (KeyspaceBackup Keyspace, string NewName) Choose(IReadOnlyList<(KeyspaceBackup Keyspace, string NewName)> chosen)
     {
         var application = request.Grain.Application;
-        string[] areas = [$"{application}/state/", $"{application}/reminders/"];
-        var matching = chosen.Where(one => areas.Any(area => MissingKeysRequest.Read(work.Folder, one.Keyspace, area).Any())).ToArray();
+        var matching = RequireKeyspacesOf(application, work, manifest, chosen);
         return matching switch
         {
             [var only] => only,
-            [] => throw Refuse($"backup {manifest.Id} has no grains of the application {Shown.Quoted(application)}. Nothing was changed"),
             _ => throw new BackupException(
                 BackupError.InvalidArgument,
                 $"several keyspaces have grains of {Shown.Quoted(application)}: "

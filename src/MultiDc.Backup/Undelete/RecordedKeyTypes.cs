@@ -16,15 +16,17 @@ internal static class RecordedKeyTypes
     }
 
     /// <summary>The live keyspaces add the classes that the backup has not recorded.</summary>
-    /// <exception cref="BackupException">A keyspace with grains of the application does not answer, or a part is damaged.</exception>
+    /// <exception cref="BackupException">The backup has no such grains, a keyspace does not answer, or a part is damaged.</exception>
     public static async Task<GrainKeyTypes> ReadAsync(
-        BackupWork work, IEnumerable<(KeyspaceBackup Keyspace, string NewName)> chosen, string application,
+        BackupWork work, BackupManifest manifest, IReadOnlyList<(KeyspaceBackup Keyspace, string NewName)> chosen, string application,
         CancellationToken cancellationToken)
     {
         var types = GrainKeyTypes.Unknown;
         var key = GrainKeyTypes.KeyOf(application);
         try
         {
+            // Otherwise a wrong keyspace or application would look like a class whose key type is unknown.
+            GrainRollback.RequireKeyspacesOf(application, work, manifest, chosen);
             foreach (var (backup, name) in chosen.Where(one => MissingKeysRequest.Read(work.Folder, one.Keyspace, $"{application}/").Any()))
             {
                 var live = await new GrainKeys(work, name).TryScanAsync(key, 1, cancellationToken).ConfigureAwait(false);

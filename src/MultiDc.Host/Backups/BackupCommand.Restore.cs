@@ -73,7 +73,8 @@ internal static partial class BackupCommand
         var command = new Command(
             "restore",
             "Restore keyspaces from a backup into a running system. The backup is verified first, and missing keyspaces are created with "
-            + "their original settings. If the restore is interrupted, run the same command to resume it.")
+            + "their original settings. If the restore is interrupted, run the same command to resume it. If that would choose another "
+            + "backup, it is refused, and prints the --backup option to add.")
         {
             folder, id, keyspaces, name, missingOnly, prefix, allReminders, rollback.Grain, rollback.Application, rollback.KeyType, dryRun,
             overwrite, allowLower, onlyRights, rate, bucket.At, bucket.System, fromSystem, bucket.KeyFiles, bucket.CredentialsFile,
@@ -166,6 +167,7 @@ internal static partial class BackupCommand
                 var options = wanted with
                 {
                     BackupId = chosenId,
+                    IsBackupIdImplied = wanted.BackupId is null,
                     RequestTimeout = work.Timeout,
                     Progress = progress,
                     OnNotice = progress.Notice,

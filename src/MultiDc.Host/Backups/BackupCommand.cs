@@ -219,7 +219,8 @@ internal static partial class BackupCommand
 
     private static Option<string?> IdOption() => new("--backup")
     {
-        Description = "The id of the backup, as shown by 'multidc backup list'. Default: the newest.",
+        Description = "The id of the backup, as shown by 'multidc backup list'. For a backup address, the id that a restore has printed, "
+            + "which takes precedence over --at. Default: the newest.",
         HelpName = "id",
     };
 

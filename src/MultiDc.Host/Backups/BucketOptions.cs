@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
 using MultiDc.Backup.Azure;
 using MultiDc.Backup.Chains;
 using MultiDc.Backup.S3;
@@ -57,9 +56,8 @@ internal sealed class BucketOptions(Surroundings surroundings)
     {
         var at = id is null ? parsed.GetValue(At) is { } typed
                 ? TypedTime.Parse(typed, surroundings.Time.GetUtcNow(), surroundings.Time.LocalTimeZone) : (DateTimeOffset?)null
-            : DateTimeOffset.TryParseExact(
-                id, ChainFetch.IdFormat, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var of)
-                ? of : throw new CommandException(ExitCode.WrongUsage, "--backup takes only an id that a restore has printed. Use --at");
+            : ChainFetch.TimeOf(id)
+                ?? throw new CommandException(ExitCode.WrongUsage, "--backup takes only an id that a restore has printed. Use --at");
         return new(at, keyspaces is [] ? null : keyspaces, parsed.GetValue(System), MayBeInGap: id is not null);
     }
 }

@@ -114,6 +114,58 @@ public sealed class ClosedKeyspaceTests : IAsyncLifetime, IDisposable
         Assert.Equal("later", await system.Keyspace("carts").GetStringAsync("key"));
     }
 
+    [Theory]
+    [InlineData(true, "The keyspace is open to clients and partly restored")]
+    [InlineData(false, "another restore has taken it over")]
+    public async Task A_restore_that_somebody_ends_stops_without_waiting_for_its_timeout(bool isGivenUp, string state)
+    {
+        await BackUpAndDamageAsync();
+        KeyspaceChange end = isGivenUp ? new() { EndsRestore = true } : new() { Restore = "7" };
+        moments.BeforeFirstWrite("carts", () => system.AlterKeyspaceAsync("carts", end));
+        using var stop = new CancellationTokenSource(MultiDcTestCluster.Patience);
+
+        var restoring = new BackupRepository(backups.Path)
+            .RestoreAsync(new RacingClient(system, moments), Overwrite with { RequestTimeout = TimeSpan.FromDays(1) }, stop.Token);
+
+        var failure = await FailsAsync(BackupError.Rejected, restoring);
+        Assert.Contains(state, failure.Message);
+        Assert.DoesNotContain("--end-restore", failure.Message);
+        Assert.Equal("damaged", system.StateOf("carts")["key"]);
+        Assert.Equal("damaged", await system.Keyspace("orders").GetStringAsync("key"));
+    }
+
+    [Fact]
+    public async Task A_write_that_fails_after_the_restore_was_given_up_does_not_call_the_keyspace_closed()
+    {
+        await BackUpAndDamageAsync();
+        moments.OnWrite = async (keyspace, _, _) =>
+        {
+            await system.AlterKeyspaceAsync(keyspace, new() { EndsRestore = true });
+            return new Rejected(RejectionReason.AccessDenied, "refused");
+        };
+
+        Assert.Contains("is open to clients", (await FailsAsync(BackupError.Rejected, backups.RestoreAsync(Overwrite))).Message);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Only_a_named_backup_takes_over_the_restore_of_another(bool isResumed)
+    {
+        await BackUpAndDamageAsync();
+        var begun = backups.Newest.Id;
+        await backups.CreateAsync();
+        moments.OnWrite = static (_, _, _) => throw new IOException("cut");
+        await FailsAsync(BackupError.Unexpected, backups.RestoreAsync(Overwrite with { BackupId = begun }));
+        moments.OnWrite = static (_, _, send) => send();
+
+        var refusal = await FailsAsync(BackupError.Rejected, backups.RestoreAsync(Overwrite));
+
+        Assert.Contains($"rerun the call with BackupId {begun}.", refusal.Message);
+        await backups.RestoreAsync(Overwrite with { BackupId = isResumed ? begun : backups.Newest.Id });
+        Assert.Equal(isResumed ? "saved" : "damaged", await system.Keyspace("carts").GetStringAsync("key"));
+    }
+
     [Fact]
     public async Task Silos_of_the_previous_release_would_not_close_the_keyspace_so_nothing_is_restored()
     {
@@ -371,6 +423,18 @@ public sealed class ClosedKeyspaceTests : IAsyncLifetime, IDisposable
         Assert.EndsWith(""","restore":"7"}]}""", System.Text.Encoding.UTF8.GetString(stored));
         Assert.Equal("7", RingSnapshotJson.Deserialize(stored).Keyspaces[0].Restore);
         Assert.Same(ring, ring.WithChange("orders", new() { Restore = "6", EndsRestore = true }));
+    }
+
+    [Theory]
+    [Trait("Check", "true")]
+    [InlineData("2026-12-22T14-00-00.025Z", null, "00000000000000000000000000000000::2026-12-22T14-00-00.025Z")]
+    [InlineData("kept:1", "orders", "00000000000000000000000000000000:orders:kept:1")]
+    public void The_id_of_a_restore_keeps_its_format(string backup, string? keyspace, string id)
+    {
+        var source = new RestoreSource(backup, keyspace);
+
+        Assert.Equal(id, source.ToRestoreId(Guid.Empty));
+        Assert.Equal(source, RestoreSource.Of(id));
     }
 
     // Time passes only together with renewals, as for a silo that runs.

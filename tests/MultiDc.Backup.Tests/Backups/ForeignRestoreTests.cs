@@ -105,6 +105,18 @@ public sealed class ForeignRestoreTests : IAsyncLifetime, IDisposable
         Assert.Equal(["order/test"], Keys);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_advice_to_overwrite_says_if_the_system_must_be_named(bool isRefused)
+    {
+        link.System = link.System! with { RefusesForeignRestores = isRefused };
+
+        var refusal = await FailsAsync(BackupError.Rejected, backups.RestoreAsync());
+
+        Assert.Equal(isRefused, refusal.Message.Contains("also needs FromSystem staging", StringComparison.Ordinal));
+    }
+
     private Task RestoreAsync(Kind kind) => kind switch
     {
         Kind.Overwrite => backups.RestoreAsync(new() { Overwrite = true }),

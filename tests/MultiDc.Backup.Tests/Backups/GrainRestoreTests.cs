@@ -157,7 +157,7 @@ public sealed class GrainRestoreTests : IAsyncLifetime, IDisposable
     }
 
     [Theory]
-    [InlineData("shops", "order/a", "no grains of the application 'shops'")]
+    [InlineData("shops", "order/a", "application 'shops' has no keys of grains in keyspace 'live'")]
     [InlineData("shop", "OrderGrain/a", "has no keys")]
     public async Task The_rollback_of_an_unknown_grain_changes_nothing(string application, string grain, string message)
     {

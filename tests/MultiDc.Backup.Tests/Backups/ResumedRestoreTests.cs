@@ -119,7 +119,7 @@ public sealed class ResumedRestoreTests : IAsyncLifetime, IDisposable
         time.Advance(TimeSpan.FromSeconds(1));
         await (isBackupNew ? backups.CreateAsync(new() { Keyspaces = ["carts"] }) : CreateAgainAsync());
         system.Put("orders", "k10", saved["k10"]);
-        var options = isBackupNew ? new RestoreOptions { NewName = "orders" } : new();
+        var options = isBackupNew ? new RestoreOptions { NewName = "orders", BackupId = backups.Newest.Id } : new();
         Assert.Contains("has keys, so nothing", (await FailsAsync(BackupError.Rejected, backups.RestoreAsync(options))).Message);
     }
 

@@ -322,6 +322,24 @@ public sealed class BackupCommandTests : IAsyncLifetime, IDisposable
         Assert.Equal(stored is null, error.Contains("grain 'order/66', not of 'order/42'", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData("shop", "--keyspace web", "'web'")]
+    [InlineData("shop", "--keyspace web --missing-only", "'web'")]
+    [InlineData("shpo", "--dry-run", "'orders' or 'web'")]
+    public async Task A_wrong_keyspace_or_application_is_not_blamed_on_the_key_type(string application, string options, string searched)
+    {
+        await system.CreateKeyspaceAsync("web", 1);
+        system.Put("web", "shop/cache/page", "cached");
+        Put("1:saved", "shop/state/{order/2A}/order");
+        await run.DoAsync("create");
+
+        var (exitCode, _, error) =
+            await run.RunAsync("restore", ["--application", application, "--grain", "order/42", .. options.Split(' ')]);
+
+        Assert.Contains($"application '{application}' has no keys of grains in keyspace {searched} ", error);
+        Assert.Equal(3, exitCode);
+    }
+
     [Fact]
     public async Task Files_of_other_programs_are_no_backups_and_a_renamed_backup_is_never_the_newest()
     {

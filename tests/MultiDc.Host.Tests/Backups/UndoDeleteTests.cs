@@ -122,6 +122,9 @@ public sealed class UndoDeleteTests
         Markdown.Blocks(Repository.Read("docs/operate/backup.md").Split($"\n## {heading}\n")[1].Split("\n## ")[0], "sh")
             .SelectMany(static block => block.Replace("\\\n", "", StringComparison.Ordinal).Split(["\n", " && "], StringSplitOptions.None))
             .Where(static line => line.StartsWith("multidc ", StringComparison.Ordinal))
+
+            // The application of this test keeps its state in 'default'.
+            .Select(static line => line.Replace("--keyspace shop", "--keyspace default", StringComparison.Ordinal))
             .Select(line => line.Replace("\"14:05 UTC\"", $"{before:O}", StringComparison.Ordinal)
                 .Split(' ', StringSplitOptions.RemoveEmptyEntries)
                 .Select(word => word switch

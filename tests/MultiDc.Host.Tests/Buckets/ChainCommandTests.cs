@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using MultiDc.Backup.Tests.Backups;
 using MultiDc.Backup.Tests.Buckets;
 using MultiDc.Host.Tests.Backups;
@@ -5,7 +6,7 @@ using MultiDc.Host.Tests.Backups;
 namespace MultiDc.Host.Tests.Buckets;
 
 /// <summary>Runs the backup commands on chains that a silo's writer has produced under unusual conditions.</summary>
-public sealed class ChainCommandTests : IAsyncLifetime, IDisposable
+public sealed partial class ChainCommandTests : IAsyncLifetime, IDisposable
 {
     private readonly BusySystem system = new(TimeProvider.System);
     private readonly ChainBench.ShiftedClock commandClock = new();
@@ -48,6 +49,44 @@ public sealed class ChainCommandTests : IAsyncLifetime, IDisposable
         Assert.Equal("real", system.StateOf("shop")["key"]);
         Assert.Contains("ClusterId 'prod'", refused.Error, StringComparison.Ordinal);
         Assert.Contains("ClusterId 'staging'", await run.DoAsync("list"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_repeated_rollback_does_not_move_on_to_the_restore_point_with_the_damage()
+    {
+        await Bench.BackUpAsync(system);
+        system.Put("shop", "key", "damaged");
+        Bench.CopyTo(run.Path);
+        var client = InterceptedClient.Around(system);
+        client.OnBatch = static (_, _) => throw new IOException("cut");
+        using var interrupted = new BackupRun(client.Proxy, commandClock) { Address = run.Path };
+        string[] rollback = ["-k", "shop", "--overwrite", "--at", "now"];
+        Assert.Equal(70, (await interrupted.RunAsync("restore", rollback)).ExitCode);
+
+        // The silos cannot back up a closed keyspace, so this stands for a point from before the first run.
+        var closed = (await system.ListKeyspacesAsync())!.Single().Restore;
+        await system.AlterKeyspaceAsync("shop", new() { EndsRestore = true });
+        Bench.Clock.Shift = commandClock.Shift = TimeSpan.FromSeconds(30);
+        await Bench.BackUpAsync(system);
+        Bench.CopyTo(run.Path);
+        await system.AlterKeyspaceAsync("shop", new() { Restore = closed });
+
+        var (exitCode, _, error) = await run.RunAsync("restore", rollback);
+
+        Assert.Equal(3, exitCode);
+        await run.DoAsync("restore", [.. rollback, "--backup", AdvisedBackup().Match(error).Groups[1].Value]);
+        Assert.Equal("first", system.StateOf("shop")["key"]);
+    }
+
+    [Fact]
+    public async Task A_restore_prints_only_the_time_that_selects_its_point()
+    {
+        await Bench.BackUpAsync(system);
+        Bench.CopyTo(run.Path);
+
+        var time = Assert.Single(PrintedTime().Matches(await run.DoAsync("restore", "--as", "copy"))).Value;
+
+        Assert.Contains($"taking its restore point of {time}", await run.DoAsync("verify", "--at", time), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -123,4 +162,10 @@ public sealed class ChainCommandTests : IAsyncLifetime, IDisposable
         Bench.CopyTo(run.Path);
         Assert.Contains("0 roles of users restored", await run.DoAsync("restore", "--only-rights"), StringComparison.Ordinal);
     }
+
+    [GeneratedRegex(@"rerun the command with --backup (\S+Z)")]
+    private static partial Regex AdvisedBackup();
+
+    [GeneratedRegex("[0-9-]{10} [0-9:.]+ UTC")]
+    private static partial Regex PrintedTime();
 }

@@ -178,7 +178,10 @@ public sealed partial record KeyspaceDescriptor(
     [JsonIgnore]
     public bool IsRestoring => Restore is not null;
 
-    /// <summary>The id of the restore that has closed the keyspace. Null if it is open. Equality ignores it.</summary>
+    /// <summary>
+    /// The id of the restore that has closed the keyspace, which includes its <see cref="RestoreSource"/>. Null if the keyspace is open.
+    /// Equality ignores it.
+    /// </summary>
     [Id(31)]
     internal string? Restore { get; init; }
 
