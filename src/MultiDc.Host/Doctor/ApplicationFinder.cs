@@ -6,6 +6,7 @@ using MultiDc.OrleansProviders.GlobalGrains.Records;
 using MultiDc.OrleansProviders.Queries.Core;
 using MultiDc.OrleansProviders.Shared;
 using MultiDc.Ring;
+using ClusterMember = MultiDc.Backup.Exclusion.ClusterMember;
 
 namespace MultiDc.Host.Doctor;
 
@@ -21,6 +22,12 @@ internal sealed record ApplicationFacts(string Name, KeyspaceDescriptor Keyspace
 
     /// <summary>Its silos with global grains or streams.</summary>
     public ApplicationView View { get; init; } = ApplicationView.Empty;
+
+    /// <summary>The silos that are active in its membership tables there. They are read only while a dropped keyspace is kept.</summary>
+    public IReadOnlyList<ClusterMember> Members { get; init; } = [];
+
+    /// <summary>True if running silos keep their grains there, unlike in a restored copy. Known under the same condition.</summary>
+    public bool IsInUse { get; init; }
 }
 
 /// <summary>The applications that were found.</summary>
@@ -28,8 +35,8 @@ internal sealed record ApplicationFacts(string Name, KeyspaceDescriptor Keyspace
 /// <param name="Unreadable">The keyspaces that the user may not read.</param>
 internal sealed record ApplicationSurvey(IReadOnlyList<ApplicationFacts> Found, IReadOnlyList<KeyspaceDescriptor> Unreadable);
 
-/// <summary>Finds Orleans applications by the first part of their keys.</summary>
-internal sealed class ApplicationFinder(IMultiDcClient client, ReadableKeys readable)
+/// <summary>Finds Orleans applications by the first part of their keys. It skips keyspaces that are being restored.</summary>
+internal sealed class ApplicationFinder(IMultiDcClient client, ReadableKeys readable, bool readsSilos)
 {
     // A keyspace without a purpose may have millions of unrelated prefixes.
     private const int MaxPagesOfUndeclared = 5;
@@ -41,9 +48,9 @@ internal sealed class ApplicationFinder(IMultiDcClient client, ReadableKeys read
     public static async Task<ApplicationSurvey> FindAsync(IMultiDcClient client, RingSnapshot ring, CancellationToken cancellationToken)
     {
         var readable = await ReadableKeys.OfAsync(client, cancellationToken).ConfigureAwait(false);
-        var keyspaces = ring.Keyspaces.Where(static one => !one.HasRegisters && one.Purpose != KeyspacePurpose.Consul)
+        var keyspaces = ring.Keyspaces.Where(static one => !one.HasRegisters && one.Purpose != KeyspacePurpose.Consul && !one.IsRestoring)
             .ToLookup(one => readable.MayRead(one.Name, ""));
-        var finder = new ApplicationFinder(client, readable);
+        var finder = new ApplicationFinder(client, readable, readsSilos: !ring.DroppedKeyspaces.IsEmpty);
         var found = new List<ApplicationFacts>();
         foreach (var some in keyspaces[true].Chunk(KeyspacesAtOnce))
         {
@@ -75,14 +82,28 @@ internal sealed class ApplicationFinder(IMultiDcClient client, ReadableKeys read
             var hasData = readable.HasDataAsync(keyspace.Name, name, cancellationToken);
             var view = records.ReadAsync(cancellationToken);
             await Task.WhenAll(hasData, view).ConfigureAwait(false);
-            found.Add(new(name, keyspace)
+            var facts = new ApplicationFacts(name, keyspace)
             {
                 HasData = await hasData.ConfigureAwait(false),
                 View = await view.ConfigureAwait(false),
-            });
+            };
+            found.Add(readsSilos ? await AddSilosAsync(facts, keys, cancellationToken).ConfigureAwait(false) : facts);
         }
 
         return found;
+    }
+
+    private async Task<ApplicationFacts> AddSilosAsync(ApplicationFacts facts, ApplicationKeys keys, CancellationToken cancellationToken)
+    {
+        var keyspace = facts.Keyspace.Name;
+        var tables = await client.Keyspace(keyspace).ScanPagedAsync(keys.AllClusters, cancellationToken).ToListAsync(cancellationToken)
+            .ConfigureAwait(false);
+
+        // Silos without global grains have no lease, but a record, which is also in a keyspace that has only their reminders.
+        var isInUse = facts.View.Silos.Count > 0
+            || (await readable.HasKeysAsync(keyspace, keys.AllRunning, cancellationToken).ConfigureAwait(false)
+                && await readable.HasKeysAsync(keyspace, keys.AllStates, cancellationToken).ConfigureAwait(false));
+        return facts with { Members = ClusterMember.FindActive(tables), IsInUse = isInUse };
     }
 
     // Each page continues after all keys that share the first part of the previous page's last key.

@@ -18,6 +18,7 @@ internal static class Examination
             .. ShardChecks.Of(facts),
             .. BackupChecks.Of(facts),
             .. ApplicationChecks.Of(facts),
+            .. DroppedKeyspaceChecks.Of(facts),
             .. IndexChecks.Of(facts),
             .. ProductionChecks.Of(facts),
             .. DescribeFailedChecks(facts),

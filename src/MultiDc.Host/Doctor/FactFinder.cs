@@ -255,6 +255,11 @@ internal sealed class FactFinder(
             return [];
         }
 
+        foreach (var closed in ring.Keyspaces.Where(static one => one.IsRestoring))
+        {
+            NoteSkipped($"keyspace {closed.Name} is being restored, so only the other keyspaces are checked");
+        }
+
         using var timeout = new CancellationTokenSource(limit, Time);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
         try

@@ -1,4 +1,5 @@
 using MultiDc.CommandLine;
+using MultiDc.CommandLine.Status;
 using MultiDc.Ring;
 
 namespace MultiDc.Host.Doctor;
@@ -28,10 +29,7 @@ internal static class ShardChecks
             var factor = Math.Min(KeyspaceDescriptor.MaxShardCount / count, Math.Max(2 * bytes / LargeBytes, (silos + count - 1) / count));
             if (keyspace.IsRestoring)
             {
-                yield return new(
-                    Severity.Critical, Check.Shards,
-                    $"Keyspace {name} serves no clients until its restore has ended. If that was interrupted, run it again",
-                    facts.Command($"keyspace alter {name} --end-restore") + "    # only to give up, and serve what is restored so far");
+                yield return OfRestore(facts, keyspace);
             }
 
             if (keyspace.Split is { } stalled && stalls[name].FirstOrDefault() is { } error)
@@ -59,5 +57,19 @@ internal static class ShardChecks
                     facts.Command($"keyspace split {name} {(isHashed ? $"--shards {factor * count}" : "--split KEY")}"));
             }
         }
+    }
+
+    private static Finding OfRestore(SystemFacts facts, KeyspaceDescriptor keyspace)
+    {
+        var source = RestoreSource.Of(keyspace.Restore);
+        var names = source?.Keyspace is { } original ? $"{Shown.Argument(original)} --as {keyspace.Name}" : keyspace.Name;
+        var backup = Shown.Argument(source?.Backup ?? "ID");
+        var resume = facts.Command($"backup restore ADDRESS --keyspace {names} --overwrite --backup {backup}");
+        var giveUp = facts.Command($"keyspace alter {keyspace.Name} --end-restore");
+        return new(
+            Severity.Critical, Check.Shards,
+            $"Keyspace {keyspace.Name} {RestoreText.Describe(keyspace)}. If that was interrupted, resume it with the backup's address or "
+            + "folder, and its --key-file if it has one",
+            $"{resume}    # or give up, and serve what is restored so far: '{giveUp}'");
     }
 }

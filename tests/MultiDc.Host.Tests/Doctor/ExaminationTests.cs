@@ -41,8 +41,11 @@ public sealed partial class ExaminationTests
         ["a key rotation is unfinished"] = (WithBackupKeys(["k2", "k1"], ["k1", "k2"]), "Warning backups", "k2 on east", "rotation"),
         ["a token has no role"] = (Healthy with { Tokens = Tokens }, "Warning access", "user 'bob'", "token revoke 00000000000b"),
         ["a restore is unfinished"] = (
-            Healthy with { Ring = Healthy.Ring!.WithChange(Healthy.Ring.Keyspaces[0].Name, new() { Restore = "1" }) },
-            "Critical shards", "until its restore has ended", "--end-restore"),
+            Healthy with { Ring = Healthy.Ring!.WithChange(Healthy.Ring.Keyspaces[0].Name, new() { Restore = "1::b7" }) },
+            "Critical shards", "is being restored from backup b7", "ADDRESS --keyspace orders --overwrite --backup b7    # or give up"),
+        ["a restore under another name is unfinished"] = (
+            Healthy with { Ring = Healthy.Ring!.WithChange(Healthy.Ring.Keyspaces[0].Name, new() { Restore = "1:carts:b7" }) },
+            "Critical shards", "until its restore has ended", "--keyspace carts --as orders --overwrite --backup b7"),
         ["redis writes nothing"] = (Healthy with { Redis = Redis with { AppendsOnly = false } },
             "Critical redis", "loses the membership table when it restarts", "redis-cli -h 10.1.0.9 -p 6379 config set appendonly yes"),
         ["redis writes snapshots"] = (Healthy with { Redis = Redis with { AppendsOnly = false, Snapshots = "900 1" } },

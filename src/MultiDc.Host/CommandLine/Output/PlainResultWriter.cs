@@ -175,6 +175,11 @@ internal sealed class PlainResultWriter(TextWriter output, TextWriter error, boo
             output.WriteLine(disks);
         }
 
+        foreach (var keyspace in (ring?.Keyspaces ?? []).Where(static one => one.IsRestoring))
+        {
+            output.WriteLine($"keyspace {keyspace.Name} {RestoreText.Describe(keyspace)}");
+        }
+
         if (verdict is not null)
         {
             output.WriteLine($"verdict: {verdict}");
