@@ -30,7 +30,9 @@ public class LateClient : DispatchProxy
         var isWrite = targetMethod.Name == nameof(IMultiDcClient.WriteAsync);
         if (isWrite && held is null)
         {
-            held = Send;
+            // A request that is already on its way arrives even if its sender has stopped since.
+            var underway = Array.ConvertAll(args!, static one => one is CancellationToken ? CancellationToken.None : one);
+            held = () => targetMethod.Invoke(inner, underway);
             return LoseAsync(Task.CompletedTask);
         }
 
