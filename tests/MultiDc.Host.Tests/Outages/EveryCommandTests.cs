@@ -179,8 +179,11 @@ public sealed class EveryCommandTests
             rows[entry.KeyText()] = entry.ValueText();
         }
 
-        var lines = rows.Select(static row => System.Text.Json.JsonSerializer.Serialize(new { key = row.Key, value = row.Value }));
-        await system.RunAsync("load", system.File("application.jsonl", string.Join('\n', lines)), "--key", "key", "--value", "value");
+        // "load" would leave out the records of the application's silos.
+        foreach (var (key, value) in rows)
+        {
+            await system.RunAsync("put", key, value);
+        }
     }
 
     private static IEnumerable<(string Name, Command Command)> CommandsBelow(Command parent, string prefix) =>
