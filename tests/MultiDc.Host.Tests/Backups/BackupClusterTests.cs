@@ -30,13 +30,14 @@ public sealed class BackupClusterTests
             ConfigureSilo = static silo =>
                 silo.Services.Configure<HostOptions>(static host => host.ShutdownTimeout = TimeSpan.FromSeconds(2)),
         });
-        using var run = new BackupRun(cluster.Client);
+        var mayFinish = new TaskCompletionSource();
+        using var run = new BackupRun(new HeldCutClient(cluster.Client, mayFinish.Task));
         var writes = new ConcurrentQueue<Write>();
         await Parallel.ForAsync(0, Keys, async (i, _) => writes.Enqueue(await WriteAsync(cluster.Client, $"key/{i}", $"first {Padding}")));
         using var stop = new CancellationTokenSource();
         var writing = Task.WhenAll(Enumerable.Range(0, 4).Select(seed => WriteOnAsync(cluster.Client, seed, writes, stop.Token)));
 
-        // The backup is killed when some of the keys are read. It must be slow enough that it cannot end first, even on a busy machine.
+        // The backup is killed when some of the keys are read. With a slow disk, it lists its parts only when it has read all.
         using (var kill = new CancellationTokenSource())
         {
             var killed = run.RunAsync(["create", "--max-rate", "500kB"], kill.Token);
@@ -48,6 +49,7 @@ public sealed class BackupClusterTests
             await kill.CancelAsync();
             Assert.Equal(130, (await killed).ExitCode);
             run.Replace(left);
+            mayFinish.SetResult();
         }
 
         // While it goes on, the datacenter that leads the first shard is lost.
@@ -152,6 +154,19 @@ public sealed class BackupClusterTests
     }
 
     private static string Text(ReadOnlyMemory<byte> bytes) => Encoding.UTF8.GetString(bytes.Span);
+
+    /// <summary>Keeps a backup from finishing, which would delete the files that the test copies.</summary>
+    private sealed class HeldCutClient(IMultiDcClient inner, Task released) : DelegatingMultiDcClient(inner)
+    {
+        public override async Task<KeyspaceCut> FindCutAsync(
+            IEnumerable<string> keyspaces, TimeSpan? timeout, CancellationToken cancellationToken)
+        {
+            await released.WaitAsync(cancellationToken);
+            return await Inner.FindCutAsync(keyspaces, timeout, cancellationToken);
+        }
+
+        protected override IMultiDcClient Wrap(IMultiDcClient inner) => new HeldCutClient(inner, released);
+    }
 
     private sealed record Write(string Key, string? Value, WriteResult Result, DateTimeOffset BegunAt, DateTimeOffset AnsweredAt)
     {
