@@ -7,8 +7,7 @@ namespace MultiDc.Server.StateMachine;
 internal sealed partial class ChangeHistory : IThreadPoolWorkItem
 {
     private readonly Lock waitersGate = new();
-    private readonly Dictionary<ReadOnlyMemory<byte>, HashSet<HistoryWaiter>> byKey = new(ByteMemoryComparer.Instance);
-    private readonly HashSet<HistoryWaiter> byPrefix = [];
+    private readonly WaiterIndex waiters = new();
     private int waiting;
     private int isWaking;
 
@@ -18,14 +17,14 @@ internal sealed partial class ChangeHistory : IThreadPoolWorkItem
     /// <summary>The number of waiting watchers.</summary>
     public int Waiting => Volatile.Read(ref waiting);
 
-    /// <summary>For tests: the number of keys that are remembered because somebody waits for them.</summary>
+    /// <summary>For tests: the number of keys and prefixes that are remembered because somebody waits for them.</summary>
     internal int WatchedKeys
     {
         get
         {
             lock (waitersGate)
             {
-                return byKey.Count;
+                return waiters.Count;
             }
         }
     }
@@ -53,18 +52,7 @@ internal sealed partial class ChangeHistory : IThreadPoolWorkItem
                 wokenUpTo = UpTo;
             }
 
-            if (filter.IsPrefix)
-            {
-                byPrefix.Add(waiter);
-            }
-            else if (byKey.TryGetValue(filter.Bytes, out var others))
-            {
-                others.Add(waiter);
-            }
-            else
-            {
-                byKey.Add(filter.Bytes, [waiter]);
-            }
+            waiters.Add(waiter);
 
             // Register the watcher before it reads the history. So if a change is added after that, the watcher is seen.
             Interlocked.Increment(ref waiting);
@@ -92,21 +80,7 @@ internal sealed partial class ChangeHistory : IThreadPoolWorkItem
     {
         lock (waitersGate)
         {
-            var key = waiter.Filter.Bytes;
-            if (waiter.Filter.IsPrefix)
-            {
-                byPrefix.Remove(waiter);
-            }
-            else if (byKey.TryGetValue(key, out var others))
-            {
-                // A watcher that was woken is no longer registered.
-                others.Remove(waiter);
-                if (others.Count == 0)
-                {
-                    byKey.Remove(key);
-                }
-            }
-
+            waiters.Remove(waiter);
             Interlocked.Decrement(ref waiting);
         }
 
@@ -139,7 +113,7 @@ internal sealed partial class ChangeHistory : IThreadPoolWorkItem
             var changes = CopyNext(out var hasGap);
             if (hasGap)
             {
-                foreach (var waiter in AllWaiters())
+                foreach (var waiter in waiters.All())
                 {
                     waiter.UnchangedUpTo ??= before;
                 }
@@ -147,29 +121,10 @@ internal sealed partial class ChangeHistory : IThreadPoolWorkItem
 
             foreach (var change in changes)
             {
-                if (byKey.TryGetValue(change.Key, out var waiters))
-                {
-                    Take(waiters, change, woken);
-                }
-
-                Take(byPrefix, change, woken);
+                waiters.Take(change, woken);
             }
 
             return changes.Length > 0;
-        }
-    }
-
-    private static void Take(HashSet<HistoryWaiter> waiters, in Change change, List<HistoryWaiter> woken)
-    {
-        foreach (var waiter in waiters)
-        {
-            if (change.Revision.Value > waiter.After.Value && change.IsFor(waiter.Filter))
-            {
-                // A watcher that was woken need not be found again.
-                waiters.Remove(waiter);
-                waiter.UnchangedUpTo ??= new(change.Revision.Value - 1);
-                woken.Add(waiter);
-            }
         }
     }
 
@@ -206,14 +161,12 @@ internal sealed partial class ChangeHistory : IThreadPoolWorkItem
         }
     }
 
-    private HistoryWaiter[] AllWaiters() => [.. byPrefix, .. byKey.Values.SelectMany(static waiters => waiters)];
-
     public void WakeAll()
     {
         HistoryWaiter[] all;
         lock (waitersGate)
         {
-            all = AllWaiters();
+            all = waiters.All();
         }
 
         Array.ForEach(all, static waiter => waiter.Wake());
