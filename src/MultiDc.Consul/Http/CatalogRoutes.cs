@@ -21,11 +21,16 @@ internal sealed class CatalogRoutes(Mirror mirror, BlockingQueries queries, Data
     public Task<Reply> ServicesAsync(ConsulRequest request)
     {
         var filter = Filter.Parse(request.Text("filter"), static () => CatalogJson.Flat(PlacedInstance.Sample));
-        return ServeRegistrationsAsync(request, () => Reply.Json(CatalogJson.Map(
-            Visible(request, mirror.Registry.All(), SourceOf(request))
+        return ServeRegistrationsAsync(
+            request, () => Reply.Json(CatalogJson.Map(mirror.Registry.Lists.Find(ListNameOf(request), Compute), CatalogJson.Texts)));
+
+        KeyValuePair<string, string[]>[] Compute() =>
+        [
+            .. Visible(request, mirror.Registry.All(), SourceOf(request))
                 .Where(placed => !placed.Service.IsNode && (!request.Has("filter") || filter(CatalogJson.Flat(placed))))
-                .GroupBy(static placed => placed.Service.Name).Select(static all => KeyValuePair.Create(all.Key, all)),
-            static all => CatalogJson.Texts(all.SelectMany(static placed => placed.Service.Tags).Distinct()))));
+                .GroupBy(static placed => placed.Service.Name, static placed => placed.Service.Tags)
+                .Select(static all => KeyValuePair.Create(all.Key, all.SelectMany(static tags => tags).Distinct().ToArray())),
+        ];
     }
 
     public Task<Reply> TargetsAsync(ConsulRequest request)
@@ -73,7 +78,7 @@ internal sealed class CatalogRoutes(Mirror mirror, BlockingQueries queries, Data
     }
 
     public Task<Reply> ServicesOfAgentAsync(ConsulRequest request) =>
-        ServeRegistrationsAsync(request, () => Reply.Json(ServicesById(request, OnAgent(request))));
+        ServeRegistrationsAsync(request, () => Reply.Json(ServicesById(request, OnAgent(request, mirror.Registry.All()))));
 
     public Task<Reply> ServiceOfAgentAsync(ConsulRequest request)
     {
@@ -82,8 +87,11 @@ internal sealed class CatalogRoutes(Mirror mirror, BlockingQueries queries, Data
 
         Reply Answer()
         {
-            var instance = OnAgent(request).FirstOrDefault(
-                    one => one.Registration.Id == id && (!one.Registration.SharesId || agent.ScopeOf(request).IsHostOf(one.Registration)))
+            // The order is that of the agent's list of services, which shows the same instance.
+            var named = mirror.Registry.FindById(datacenters.Local, id, isOfCheck: false)
+                .OrderBy(static one => StoredKeys.OfService(one.Registration.Name), StringComparer.OrdinalIgnoreCase);
+            var instance = OnAgent(request, named)
+                    .FirstOrDefault(one => !one.Registration.SharesId || agent.ScopeOf(request).IsHostOf(one.Registration))
                 ?? throw RefusedException.NotFound($"unknown service ID: {id}");
             var (json, hash) = (CatalogJson.Service(instance), CatalogJson.ContentHashOf(instance));
             json["ContentHash"] = hash;
@@ -144,10 +152,10 @@ internal sealed class CatalogRoutes(Mirror mirror, BlockingQueries queries, Data
     }
 
     // Of several with one id, the first is shown.
-    private IEnumerable<Instance> OnAgent(ConsulRequest request)
+    private IEnumerable<Instance> OnAgent(ConsulRequest request, IEnumerable<Instance> instances)
     {
         var scope = agent.ScopeOf(request);
-        return OnNode(request, datacenters.Local, datacenters.Local).OrderBy(one => !scope.IsHostOf(one.Registration));
+        return OnNode(request, instances, datacenters.Local, datacenters.Local).OrderBy(one => !scope.IsHostOf(one.Registration));
     }
 
     private IEnumerable<CheckState> ChecksOnAgent(ConsulRequest request)
@@ -158,7 +166,10 @@ internal sealed class CatalogRoutes(Mirror mirror, BlockingQueries queries, Data
     }
 
     private IEnumerable<Instance> OnNode(ConsulRequest request, string datacenter, string node) =>
-        Visible(request, mirror.Registry.All().Where(one => one.Registration.IsOn(one.Registration.Datacenter, node)), datacenter)
+        OnNode(request, mirror.Registry.All(), datacenter, node);
+
+    private IEnumerable<Instance> OnNode(ConsulRequest request, IEnumerable<Instance> instances, string datacenter, string node) =>
+        Visible(request, instances.Where(one => one.Registration.IsOn(one.Registration.Datacenter, node)), datacenter)
             .Select(static placed => placed.Instance);
 
     private IEnumerable<JsonObject> Nodes(ConsulRequest request)
@@ -182,6 +193,18 @@ internal sealed class CatalogRoutes(Mirror mirror, BlockingQueries queries, Data
     // Empty: all datacenters. Prometheus would label their instances with its own one. Its requests have this wait, which is no setting.
     private string SourceOf(ConsulRequest request) =>
         request.Text("wait") == "120000ms" && !request.Has("passing") ? DatacenterOf(request) : request.Text("dc");
+
+    // Everything in a request on which its list of services depends.
+    private string ListNameOf(ConsulRequest request)
+    {
+        IEnumerable<string>[] parts =
+        [
+            [SourceOf(request), request.Text("filter")],
+            request.Texts("node-meta"),
+            request.Rights.Prefixes.Where(prefix => request.Rights.Has(AccessRight.Read, prefix)),
+        ];
+        return string.Join('/', parts.Select(static part => string.Concat(part.Select(static text => $"{text.Length}:{text}"))));
+    }
 
     private string DatacenterOf(ConsulRequest request) => request.Text("dc") is { Length: > 0 } named ? named : datacenters.Local;
 

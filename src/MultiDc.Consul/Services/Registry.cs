@@ -26,6 +26,7 @@ internal sealed class Registry(ulong loadedAt, Lock gate)
     private ulong registrationIndex = loadedAt;
     private ulong emptiedIndex = loadedAt;
     private long bytes;
+    private ServiceLists? lists;
 
     // A result may come before its registration, or stay after it.
     private sealed record Slot(KeyValueEntry? Stored, Registration? Registration, ImmutableDictionary<string, CheckResult> Results)
@@ -66,6 +67,9 @@ internal sealed class Registry(ulong loadedAt, Lock gate)
 
     /// <summary>The same for one service, or for the nodes.</summary>
     public ulong IndexOf(string group) => Locked(() => groups.GetValueOrDefault(group)?.Index ?? emptiedIndex);
+
+    /// <summary>The lists that were computed since the last change of a registration.</summary>
+    public ServiceLists Lists => Locked(() => lists ??= new());
 
     public Instance[] All() => Locked(() => groups.Values.SelectMany(static group => group.Instances.Values).ToArray());
 
@@ -162,6 +166,7 @@ internal sealed class Registry(ulong loadedAt, Lock gate)
         if (!ReferenceEquals(before.Registration, now.Registration))
         {
             Rename(key, before.Registration, now.Registration);
+            lists = null;
         }
 
         if (now.Registration is { } registration)
