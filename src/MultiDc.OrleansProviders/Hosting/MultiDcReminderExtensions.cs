@@ -28,7 +28,7 @@ public static class MultiDcReminderExtensions
     /// all clusters.
     /// </para>
     /// <para>
-    /// Defaults: the keyspace <c>default</c>, and the host's MultiDc client. Silos read the reminder table every 30 seconds, and claim each
+    /// Defaults: the keyspace <c>default</c>, and the host's MultiDc client. Silos fetch changed reminders every 30 seconds, and claim each
     /// tick with a write. A reminder's latest tick fires once if it certainly has not run, however late.
     /// </para>
     /// </remarks>

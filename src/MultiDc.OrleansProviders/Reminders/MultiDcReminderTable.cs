@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using MultiDc.Client;
 using MultiDc.OrleansProviders.Hosting;
@@ -13,7 +14,7 @@ internal sealed class MultiDcReminderTable(IServiceProvider services, IOptions<M
     : IReminderTable, ILifecycleParticipant<ISiloLifecycle>
 {
     private readonly ProviderConnection connection = new(services, options.Value);
-    private readonly ProviderConnection refreshes = new(services, options.Value) { Queue = QueueKind.Background };
+    private readonly ProviderConnection background = new(services, options.Value) { Queue = QueueKind.Background };
 
     // Null in a host that was not started, such as a tool, and in a silo whose ticks would seem missed because it claims none.
     private ILocalSiloDetails? silo;
@@ -23,6 +24,17 @@ internal sealed class MultiDcReminderTable(IServiceProvider services, IOptions<M
     private TickHorizon? horizonToSuspend;
 
     private TimerRestart? timerRestart;
+
+    // After a first read that has failed, Orleans refuses new reminders for up to 30 s, also those of a startup task.
+    private Task Ready => services.GetService<DeferringLifecycle>()?.Waited ?? Task.CompletedTask;
+
+    // Only the reminder service's scheduler uses it.
+    private ReminderRefreshes Refreshes =>
+        field ??= new(background, options.Value.Keyspace, Ready, services.GetRequiredService<ILogger<ReminderRefreshes>>());
+
+    // Other callers read once, and may modify the rows.
+    private bool IsInReminderService => services.GetService<IGrainContextAccessor>()?.GrainContext is IReminderService
+        && services.GetRequiredService<IReminderTable>() == this;
 
     public void Participate(ISiloLifecycle lifecycle)
     {
@@ -60,7 +72,10 @@ internal sealed class MultiDcReminderTable(IServiceProvider services, IOptions<M
 
     public Task<ReminderTableData> ReadRows(uint begin, uint end, CancellationToken cancellationToken)
     {
-        var reading = ReadAsync(refreshes, IntervalsOf(begin, end), cancellationToken);
+        var range = new ReminderRange(begin, end);
+        var reading = IsInReminderService
+            ? Refreshes.ReadAsync(range, cancellationToken)
+            : ReadAsync(background, range.IntervalsIn(connection.Keys), cancellationToken);
         reading = timerRestart?.MarkAsync(reading) ?? reading;
         horizonToSuspend?.SuspendAsync().Ignore();
         return missedTicks?.ObserveRefreshAsync(reading) ?? reading;
@@ -116,29 +131,9 @@ internal sealed class MultiDcReminderTable(IServiceProvider services, IOptions<M
         return result.Revision.ToString();
     }
 
-    // Orleans' ranges leave out their beginning, include their end, and wrap around if they do not rise.
-    private KeyInterval[] IntervalsOf(uint begin, uint end)
-    {
-        if (begin < end)
-        {
-            return [Hashes(begin + 1, end)];
-        }
-
-        return begin == uint.MaxValue ? [Hashes(0, end)] : [Hashes(begin + 1, uint.MaxValue), Hashes(0, end)];
-    }
-
-    // A slash follows the hash in each key, and the digit 0 is the next character after the slash.
-    private KeyInterval Hashes(uint first, uint last) =>
-        KeyInterval.Between(connection.Keys.RemindersAt(first), $"{connection.Keys.RemindersAt(last)}0");
-
     private async Task<ReminderTableData> ReadAsync(ProviderConnection source, KeyInterval[] intervals, CancellationToken cancellationToken)
     {
-        // After a first read that has failed, Orleans refuses new reminders for up to 30 s, also those of a startup task.
-        if (services.GetService<DeferringLifecycle>() is { } start)
-        {
-            await start.Waited.WaitAsync(cancellationToken).ConfigureAwait(false);
-        }
-
+        await Ready.WaitAsync(cancellationToken).ConfigureAwait(false);
         List<ReminderEntry> rows = [];
         foreach (var keys in intervals)
         {

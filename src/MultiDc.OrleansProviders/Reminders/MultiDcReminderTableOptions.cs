@@ -5,7 +5,7 @@ public sealed class MultiDcReminderTableOptions : MultiDcProviderOptions
 {
     /// <summary>
     /// Whether a silo claims each due time in MultiDc before it fires the reminder, so that only one of several clusters does. Silos then
-    /// read the table every 30 s, unless <see cref="ReminderOptions.RefreshReminderListPeriod"/> is set. An application with only one
+    /// fetch changes every 30 s, unless <see cref="ReminderOptions.RefreshReminderListPeriod"/> is set. An application with only one
     /// cluster can turn it off to save a write for each tick, but then loses the ticks that Orleans skips. Default: true.
     /// </summary>
     public bool ClaimTicks { get; set; } = true;

@@ -42,16 +42,18 @@ internal sealed partial class TimerRestart(IServiceProvider services, TimeProvid
 
         lastTime = now;
         lastTimestamp = time.GetTimestamp();
-        if (steps > 0)
-        {
-            foreach (var row in rows.Reminders)
-            {
-                row.ETag = $"{row.ETag}/{steps}";
-            }
-        }
-
-        return rows;
+        return steps == 0 ? rows : new(rows.Reminders.Select(Mark));
     }
+
+    // The next refresh returns the same row, and Orleans keeps it to compare the ETags.
+    private ReminderEntry Mark(ReminderEntry row) => new()
+    {
+        GrainId = row.GrainId,
+        ReminderName = row.ReminderName,
+        StartAt = row.StartAt,
+        Period = row.Period,
+        ETag = $"{row.ETag}/{steps}",
+    };
 
     // Orleans' own refresh sleeps for the length of a step back, even if the step is undone. This runs on the service's scheduler.
     private async Task RefreshWhenOverdueAsync(GrainService service)

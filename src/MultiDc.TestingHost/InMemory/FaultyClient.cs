@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using MultiDc.Client;
+using MultiDc.Client.Following;
 using MultiDc.Client.Transactions;
 using MultiDc.Grains;
 using MultiDc.Ring;
@@ -10,7 +11,7 @@ namespace MultiDc.TestingHost.InMemory;
 /// Passes calls on to the real client, unless a fault decides otherwise. Faults are above that client, because it would retry until its
 /// time limit. A range is deleted key by key, so each of its writes can have a fault.
 /// </summary>
-internal class FaultyClient(MultiDcClient real, ClientFaults faults) : DelegatingMultiDcClient(real), IHasShardAccess
+internal class FaultyClient(MultiDcClient real, ClientFaults faults) : DelegatingMultiDcClient(real), IHasShardAccess, IChangeSource
 {
     /// <summary>For our own tests, which derive from this class to answer single calls in their own way.</summary>
     protected FaultyClient(InMemoryMultiDc multiDc, ClientFaults faults)
@@ -124,6 +125,12 @@ internal class FaultyClient(MultiDcClient real, ClientFaults faults) : Delegatin
         string keyspace, WatchFilter filter, WatchStart start, TimeSpan? timeout, CancellationToken cancellationToken) => WatchAsync(
             keyspace, filter, Inner.WatchAsync(keyspace, filter, start, timeout, cancellationToken),
             isPatient: timeout is null || timeout == Timeout.InfiniteTimeSpan, cancellationToken);
+
+    public Task<PrefixChanges> ReadChangesAsync(
+        string keyspace, ReadOnlyMemory<byte> prefix, WatchToken? after, int maxEvents, CancellationToken cancellationToken) =>
+        faults.RejectRead(keyspace, prefix) is { } rejected
+            ? Task.FromResult(PrefixChanges.OfGap(rejected.Detail))
+            : ((MultiDcClient)Inner).ReadChangesAsync(keyspace, prefix, after, maxEvents, cancellationToken);
 
     public override Task<KeyspaceCut> FindCutAsync(IEnumerable<string> keyspaces, TimeSpan? timeout, CancellationToken cancellationToken)
     {
