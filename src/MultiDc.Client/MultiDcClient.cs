@@ -231,8 +231,7 @@ internal sealed partial class MultiDcClient(
         }
 
         var noted = session?.Begin(shard);
-        var writing = router.WriteAsync(
-            shard, descriptor.FullPlaces, operation, deadline.Remaining, hasPriority, cancellationToken, descriptor.HasFollowerCommits);
+        var writing = WriteToShardAsync(shard, descriptor, operation, deadline, cancellationToken);
         if (operation is ForgetGuardOperation forget)
         {
             writing = ForgetInParticipantsAsync(descriptor, forget, writing, deadline, cancellationToken);

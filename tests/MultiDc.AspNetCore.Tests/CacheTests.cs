@@ -298,6 +298,27 @@ public sealed class CacheTests : IDisposable
     }
 
     [Fact]
+    public async Task A_slide_is_one_write_that_does_not_carry_the_entry()
+    {
+        using var tapped = new Testing.Links.TappedMultiDc();
+        var counted = farm.Build(host => host.Services.AddSingleton(tapped.Client).AddMultiDcCache()).Get<IDistributedCache>();
+        var session = new byte[20_000];
+        new Random(1).NextBytes(session);
+        await counted.SetAsync("a", session, Sliding);
+        Assert.InRange(Assert.Single(tapped.TakeWrites()), 3 * session.Length, 4 * session.Length);
+
+        // Each read comes so late that it waits for its slide. The entry is still there only if the last slide has moved its end.
+        for (var round = 0; round < 3; round++)
+        {
+            clock.Advance(Window * 0.75);
+            Assert.Equal(session, await counted.GetAsync("a"));
+            Assert.InRange(Assert.Single(tapped.TakeWrites()), 1, session.Length / 20);
+        }
+
+        Assert.False((await tapped.Client.Keyspace("default").GetEntryAsync("shop/cache/a"))!.Lease.IsNone);
+    }
+
+    [Fact]
     public async Task A_late_slide_does_not_revive_a_removed_entry()
     {
         await cache.SetAsync("a", [1], Sliding);

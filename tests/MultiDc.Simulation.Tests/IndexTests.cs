@@ -21,8 +21,8 @@ public sealed class IndexTests(ITestOutputHelper output)
         [
             .. Enum.GetNames<Upheaval>(),
             "ActivationMigrated", "ApplicationKilled", "ConfirmedByFollower", "ContinuedWithCursor", "DeletesUndone", "ExpiringEntryPut",
-            "ExpiringStatePut", "IndexDropped", "LargeStatePut", "ObsoleteEntryDeleted", "QueryEnded", "ReadByFollower", "RestoreInPlace",
-            "RewrittenGrainFound", "ScannedByFollower", "TrackerReset", "TrackerResetDuringBuild", "TransactionRefused",
+            "ExpiringStatePut", "IndexDropped", "LargeStatePut", "ObsoleteEntryDeleted", "PatchApplied", "QueryEnded", "ReadByFollower",
+            "RestoreInPlace", "RewrittenGrainFound", "ScannedByFollower", "TrackerReset", "TrackerResetDuringBuild", "TransactionRefused",
             "UnreadableStateReported", "UpkeepUnknown", "WriteUnknown", "WrittenByFirst", "WrittenByOtherInitialValue",
             "WrittenByOtherSelector", "WrittenWithoutIndex",
         ];

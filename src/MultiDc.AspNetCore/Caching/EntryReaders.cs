@@ -3,7 +3,7 @@ using MultiDc.Client;
 namespace MultiDc.AspNetCore.Caching;
 
 /// <summary>
-/// Lets the readers of an entry share one slide, which writes the whole entry. A reader's answer can come after the slide has ended, and
+/// Lets the readers of an entry share one slide, which rewrites the entry. A reader's answer can come after the slide has ended, and
 /// still have the former revision. So a slide is remembered until the entry's last reader leaves.
 /// </summary>
 internal sealed class EntryReaders

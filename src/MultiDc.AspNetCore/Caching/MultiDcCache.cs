@@ -142,8 +142,7 @@ internal sealed partial class MultiDcCache(MultiDcKeyspace keyspace, MultiDcCach
             return value;
         }
 
-        var read = entry.ModifyRevision;
-        var slide = readers.SlideAsync(stored, read, () => SlideAsync(stored, read, value with { Expiry = slid }, now));
+        var slide = readers.SlideAsync(stored, entry.ModifyRevision, () => SlideAsync(entry, value with { Expiry = slid }, now));
         var bytes = entry.Value.Length + OverheadOfSlide;
         if (value.Expiry.CanSlideLater(now) && TryReserve(bytes))
         {
@@ -196,13 +195,13 @@ internal sealed partial class MultiDcCache(MultiDcKeyspace keyspace, MultiDcCach
     }
 
     // Several readers wait for it, so none of them may cancel it.
-    private async Task<MultiDcException?> SlideAsync(string stored, Revision read, CacheValue slid, DateTimeOffset now)
+    private async Task<MultiDcException?> SlideAsync(KeyValueEntry read, CacheValue slid, DateTimeOffset now)
     {
         try
         {
             // If the revision has changed, another caller has set, slid or removed the entry, and that must stay.
             var bytes = CacheValue.Encode(slid.Expiry, new(slid.Payload));
-            await keyspace.TryPutAsync(stored, bytes, read, slid.Expiry.TimeToLiveAt(now)).ConfigureAwait(false);
+            await keyspace.TryReplaceAsync(read, bytes, slid.Expiry.TimeToLiveAt(now)).ConfigureAwait(false);
             return null;
         }
         catch (MultiDcException exception)

@@ -41,6 +41,7 @@ internal static class KeyExpiry
     public static bool IsUsedBy(WriteOperation operation) => operation switch
     {
         PutOperation put => IsTime(put.Lease),
+        PatchOperation patch => IsTime(patch.Lease),
         BatchOperation batch => batch.Then.Any(IsUsedBy) || batch.Else.Any(IsUsedBy),
         _ => false,
     };

@@ -9,6 +9,8 @@ public static class OperationLimits
 
     internal const string MaintainsProblem = "a batch that maintains an index can neither span shards nor grant a lease";
 
+    private const string PatchProblem = "a batch with a patch cannot span shards";
+
     /// <summary>
     /// Describes what is wrong with an operation, in a sentence for people. Null if it is well formed. Otherwise it is rejected as
     /// <see cref="RejectionReason.InvalidArgument"/>.
@@ -19,11 +21,13 @@ public static class OperationLimits
         return operation.Guard?.DescribeProblem() ?? operation switch
         {
             BatchOperation { SpansShards: true, UsesPrefixes: true } => PrefixProblem,
+            BatchOperation { SpansShards: true } when PatchOperation.ExpansionOf(operation) != 0 => PatchProblem,
             BatchOperation batch => ProblemOfBatch(batch) ?? ProblemOfIndexes(batch),
             TrackOperation track when !Enum.IsDefined(track.Step) => "the step of an index tracker is not valid",
             TrackOperation track => KeyLimits.DescribeKeyProblem(track.Key.Span) ?? TrackedIndex.DescribeProblem(track.Index),
             GetOperation => "a get operation is allowed only in a batch; use GetAsync",
             FenceOperation => "a fence operation is allowed only in a batch",
+            PatchOperation => "a patch is allowed only in a batch",
             DeletePrefixOperation => "the deletion of a prefix is allowed only in a batch",
             GrantLeaseOperation grant when grant.Ttl < LeaseLimits.MinTtl || grant.Ttl > LeaseLimits.MaxTtl =>
                 $"the time to live of a lease must be between {LeaseLimits.MinTtl} and {LeaseLimits.MaxTtl}, not {grant.Ttl}",
@@ -69,7 +73,7 @@ public static class OperationLimits
             return "the batch is empty";
         }
 
-        var bytes = BytesOfBatch(batch);
+        var bytes = BytesOfBatch(batch) + PatchOperation.ExpansionOf(batch);
         var problem = bytes > BatchOperation.MaxBytes
             ? $"the batch has {bytes} bytes of keys and values; at most {BatchOperation.MaxBytes} are allowed"
             : KeyLimits.DescribeKeyProblem(batch.Key.Span);
@@ -107,6 +111,7 @@ public static class OperationLimits
         { Guard: not null } => "set the guard on the batch, not on one of its operations",
         GetOperation or DeletePrefixOperation => KeyLimits.DescribeKeyProblem(step.Key.Span),
         FenceOperation fence => KeyLimits.DescribeKeyProblem(step.Key.Span) ?? new Guard(fence.Name, 0).DescribeProblem(),
+        PatchOperation patch => KeyLimits.DescribeKeyProblem(step.Key.Span) ?? patch.DescribeProblem(),
         PutOperation or DeleteOperation or AddOperation or AppendOperation or MaxOperation or Client.Values.OversizedPutOperation =>
             ProblemOfOne(step),
         _ => $"{step?.GetType().Name ?? "null"} is not allowed in a batch",
@@ -141,6 +146,7 @@ public static class OperationLimits
     private static long BytesOfOne(WriteOperation? operation) => (operation?.Key.Length ?? 0) + operation switch
     {
         PutOperation put => put.Value.Length,
+        PatchOperation patch => patch.Delta.Length,
         AppendOperation append => append.Value.Length,
         CompareAndSetOperation set => set.Value.Length + set.Expected.GetValueOrDefault().Length,
         _ => 0L,

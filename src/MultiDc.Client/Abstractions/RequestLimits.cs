@@ -165,6 +165,9 @@ internal static class RequestLimits
             case PutOperation put:
                 size.Add(put.Value.Length);
                 break;
+            case PatchOperation patch:
+                size.Add(Math.Max(patch.Length, patch.Delta.Length));
+                break;
             case CompareAndSetOperation set:
                 size.Add(set.Value.Length);
                 size.Add(set.Expected.GetValueOrDefault().Length);

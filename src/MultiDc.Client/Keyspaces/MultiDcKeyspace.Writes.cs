@@ -117,6 +117,11 @@ public sealed partial class MultiDcKeyspace
     public async Task<Applied> WriteAsync(WriteOperation operation, CancellationToken cancellationToken = default) =>
         EnsureApplied(await SendAsync(operation, cancellationToken).ConfigureAwait(false), operation);
 
+    /// <summary>Sets a key if it is still as it was read. Of a large value, only the change is sent.</summary>
+    /// <returns>The key's new revision. Null if the key has another revision; nothing has changed then.</returns>
+    internal Task<Revision?> TryReplaceAsync(KeyValueEntry read, ReadOnlyMemory<byte> value, TimeToLive? timeToLive) => TryWriteAsync(
+        Do.PutBytes(read.KeyText(), value, timeToLive?.Length), read.ModifyRevision, read.Value, CancellationToken.None);
+
     private Applied EnsureApplied(WriteResult result, WriteOperation operation) =>
         result as Applied ?? result.EnsureApplied(Name, TextOf(operation.Key));
 
@@ -130,10 +135,14 @@ public sealed partial class MultiDcKeyspace
     private async Task<long> WriteNumberAsync(WriteOperation operation, CancellationToken cancellationToken) =>
         ((AppliedNumber)await WriteAsync(operation, cancellationToken).ConfigureAwait(false)).Number;
 
-    private async Task<Revision?> TryWriteAsync(WriteOperation step, Revision? expected, CancellationToken cancellationToken)
+    private Task<Revision?> TryWriteAsync(WriteOperation step, Revision? expected, CancellationToken cancellationToken) =>
+        TryWriteAsync(step, expected, default, cancellationToken);
+
+    private async Task<Revision?> TryWriteAsync(
+        WriteOperation step, Revision? expected, ReadOnlyMemory<byte> knownValue, CancellationToken cancellationToken)
     {
         var unchanged = expected is { } revision
-            ? Compare.ModifyRevision(step.Key, CompareRelation.Equal, revision)
+            ? Compare.ModifyRevision(step.Key, CompareRelation.Equal, revision) with { KnownValue = knownValue }
             : Compare.Absent(step.Key);
 
         WriteOperation operation = step is ExpiringPutOperation put ? put with { If = unchanged } : BatchOperation.Of([unchanged], [step]);

@@ -11,6 +11,7 @@ internal static class StoredOperationJson
     public static string NameOf(WriteOperation operation) => operation switch
     {
         PutOperation => "put",
+        PatchOperation => "patch",
         DeleteOperation => "delete",
         DeletePrefixOperation => "deletePrefix",
         CompareAndSetOperation => "cas",
@@ -62,6 +63,9 @@ internal static class StoredOperationJson
             case PutOperation { Lease.IsNone: false } bound:
                 json.WriteNumber("lease", bound.Lease.Value);
                 JsonLine.WriteBytes(json, "value", bound.Value.Span);
+                break;
+            case PatchOperation patch:
+                WritePatch(json, patch);
                 break;
             case GrantLeaseOperation grant:
                 json.WriteNumber("ttlMilliseconds", (ulong)grant.Ttl.TotalMilliseconds);
@@ -161,6 +165,19 @@ internal static class StoredOperationJson
         }
 
         json.WriteEndArray();
+    }
+
+    private static void WritePatch(Utf8JsonWriter json, PatchOperation patch)
+    {
+        if (!patch.Lease.IsNone)
+        {
+            json.WriteNumber("lease", patch.Lease.Value);
+        }
+
+        json.WriteNumber("baseRevision", patch.Base.Value);
+        json.WriteNumber("length", patch.Length);
+        json.WriteString("hash", $"{patch.Hash:x16}");
+        JsonLine.WriteBytes(json, "delta", patch.Delta.Span);
     }
 
     private static void WriteIndex(Utf8JsonWriter json, TrackedIndex index, Revision generation)

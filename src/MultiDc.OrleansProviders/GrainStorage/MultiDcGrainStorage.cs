@@ -39,7 +39,7 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
         metrics = services.GetRequiredService<ProviderMetrics>();
         var logger = services.GetRequiredService<ILogger<MultiDcGrainStorage>>();
         var uploads = new StateUploads(connection, logger);
-        store = new(connection, uploads);
+        store = new(connection, uploads, services.GetRequiredService<KnownStates>());
         holds = new(services, connection, store, options.Time, logger);
         fence = new(services, options, connection);
         outboxes = new(services, options);
@@ -113,6 +113,7 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
                 : await load.WriteAsync(() => ChangeAsync(change with { Then = [holds.Renew(key)] }, grainState.ETag, cancellationToken));
             grainState.ETag = Remainders.Remember(activation, key, written, remainder);
             grainState.RecordExists = true;
+            store.ForgetAfter(activation, key);
         }
         catch (Exception exception) when (journal is not null)
         {
@@ -344,6 +345,7 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
         grainState.State = state ?? New<T>();
         grainState.ETag = Remainders.Remember(activation, key, etag, remainder);
         grainState.RecordExists = exists;
+        store.ForgetAfter(activation, key);
     }
 
     private Compare[] FenceOf(GrainId grainId) => fence.Of(grainId, ActivationOf(grainId));

@@ -45,11 +45,9 @@ internal sealed partial class StateHolds(
                     return (etag, content);
                 }
             }
-            else if (await connection.Keyspace.BatchAsync(
-                [read.ETag.IsOf(key), .. fence], [Do.PutBytes(key, read.Value), Renew(key)], cancellationToken)
-                is { Succeeded: true } result)
+            else if (await store.RewriteAsync(key, read, fence, Renew(key), cancellationToken) is { } rewritten)
             {
-                return (read.ETag with { Revision = result.Revision.Value }, read.Content);
+                return (rewritten, read.Content);
             }
 
             read = await store.ReadAsync(key, cancellationToken);

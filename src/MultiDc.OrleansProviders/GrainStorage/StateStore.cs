@@ -32,7 +32,7 @@ internal sealed record StateChange(string Key, StateETag ETag, ReadOnlyMemory<by
 /// Reads and changes the bytes of states. A large state's parts are written first. Then one batch sets its key and deletes the former
 /// parts. All are in one shard, so each revision of that shard, and so each backup, has the state whole.
 /// </summary>
-internal sealed class StateStore(ProviderConnection connection, StateUploads uploads)
+internal sealed class StateStore(ProviderConnection connection, StateUploads uploads, KnownStates known)
 {
     public const int MaxReadAttempts = 10;
 
@@ -46,8 +46,12 @@ internal sealed class StateStore(ProviderConnection connection, StateUploads upl
         ReadAsync(key, ReadLevel.Linearizable, cancellationToken);
 
     /// <summary>Null if the state is absent. If a large state changes during the read, further attempts are linearizable.</summary>
-    public Task<StoredState?> ReadAsync(string key, ReadLevel level, CancellationToken cancellationToken) =>
-        ReadAsync(Keyspace, key, level, cancellationToken);
+    public async Task<StoredState?> ReadAsync(string key, ReadLevel level, CancellationToken cancellationToken)
+    {
+        var stored = await ReadAsync(Keyspace, key, level, cancellationToken).ConfigureAwait(false);
+        known.Remember(new(this, key), stored?.ETag.Revision ?? 0, stored?.Value ?? default);
+        return stored;
+    }
 
     /// <inheritdoc cref="ReadAsync(string, ReadLevel, CancellationToken)"/>
     public static async Task<StoredState?> ReadAsync(
@@ -90,10 +94,12 @@ internal sealed class StateStore(ProviderConnection connection, StateUploads upl
     {
         var (key, etag, content) = change;
         var large = content.Length > StoredValue.MaxContentBytes ? LargeState.Of(content.Span) : null;
-        Compare[] conditions = [etag.IsOf(key), .. change.If];
+        var name = new KnownStates.Name(this, key);
+        var value = change.Clears ? [] : large?.ToValue() ?? StoredValue.Of(content.Span);
+        Compare[] conditions = [etag.IsOf(key) with { KnownValue = known.Find(name, etag.Revision) }, .. change.If];
         WriteOperation[] steps =
         [
-            change.Clears ? Do.Delete(key) : Do.PutBytes(key, large?.ToValue() ?? StoredValue.Of(content.Span)),
+            change.Clears ? Do.Delete(key) : Do.PutBytes(key, value),
             .. etag.Parts is { } former ? LargeState.DeleteParts(ApplicationKeys.PartsOf(key, former)) : [],
             .. change.Then,
         ];
@@ -105,12 +111,38 @@ internal sealed class StateStore(ProviderConnection connection, StateUploads upl
             return null;
         }
 
+        known.Remember(name, result.Revision.Value, value);
         if (large is not null || etag.Parts is not null)
         {
             await uploads.DiscardOlderAsync(key, result.Revision).ConfigureAwait(false);
         }
 
         return change.Clears ? default(StateETag) : new StateETag(result.Revision.Value, large?.Id);
+    }
+
+    /// <summary>Gives a state a new revision and keeps its bytes. Returns the new ETag. Null if a condition did not hold.</summary>
+    public async Task<StateETag?> RewriteAsync(
+        string key, StoredState read, Compare[] conditions, WriteOperation step, CancellationToken cancellationToken)
+    {
+        var result = await Keyspace.BatchAsync(
+            [read.ETag.IsOf(key) with { KnownValue = read.Value }, .. conditions], [Do.PutBytes(key, read.Value), step], cancellationToken)
+            .ConfigureAwait(false);
+        if (!result.Succeeded)
+        {
+            return null;
+        }
+
+        known.Remember(new(this, key), result.Revision.Value, read.Value);
+        return read.ETag with { Revision = result.Revision.Value };
+    }
+
+    /// <summary>Frees the bytes that are remembered of a state when its activation ends. Call it on the activation's turn.</summary>
+    public void ForgetAfter(IGrainContext? activation, string key)
+    {
+        if (activation is not null)
+        {
+            known.ForgetAfter(activation, new(this, key));
+        }
     }
 
     public static MultiDcRejectedException KeepsChanging(string key) => new(

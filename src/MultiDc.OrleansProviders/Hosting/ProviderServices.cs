@@ -27,6 +27,7 @@ internal static class ProviderServices
         ApplicationConnections.AddTo(services);
         services.AddMetrics().TryAddSingleton<ProviderMetrics>();
         services.TryAddSingleton<ProviderQueues>();
+        services.TryAddSingleton<GrainStorage.KnownStates>();
         services.AddTransient<IConfigurationValidator>(provider =>
             new ProviderValidator(provider, provider.OptionsOf<TOptions>(name), title, name));
     }

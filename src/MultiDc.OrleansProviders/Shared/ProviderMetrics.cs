@@ -13,6 +13,8 @@ internal sealed class ProviderMetrics
         UnknownWrites = meter.CreateCounter<long>("multidc.orleans.state.unknown", "{write}",
             "Grain state writes whose outcome is unknown.");
         StateBytes = meter.CreateHistogram<int>("multidc.orleans.state.size", "By", "The size of grain state that is written.");
+        KnownStateBytes = meter.CreateUpDownCounter<long>(
+            "multidc.orleans.state.remembered", "By", "Stored grain state that the silo remembers, so that writes send only their change.");
         Takeovers = meter.CreateCounter<long>(
             "multidc.orleans.reminder.takeovers", "{reminder}", "Reminders that this cluster took over from another one.");
         WaitingCalls = meter.CreateUpDownCounter<long>("multidc.orleans.calls.waiting", "{call}", "Provider calls waiting in a queue.");
@@ -25,6 +27,8 @@ internal sealed class ProviderMetrics
     public Counter<long> UnknownWrites { get; }
 
     public Histogram<int> StateBytes { get; }
+
+    public UpDownCounter<long> KnownStateBytes { get; }
 
     public Counter<long> Takeovers { get; }
 

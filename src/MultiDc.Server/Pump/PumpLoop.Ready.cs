@@ -80,7 +80,7 @@ internal sealed partial class PumpLoop
         {
             var results = await stateMachine.ApplyAsync(
                 entries, options.MaxRowsPerApply,
-                options.ReadsRowsTogether ? new(storage.State, entries.SelectMany(ReadAhead.KeysOf)) : null);
+                options.ReadsRowsTogether ? new(storage.State, entries.SelectMany(ReadAhead.KeysOf)) : null, setup.Node.MaxApplyBytes);
             if (results.Length == entries.Count)
             {
                 Answer(entries, results);

@@ -37,14 +37,15 @@ internal sealed class WriteAdmission(ReplicaPumpSetup setup, PublishedStatus sta
         }
 
         var bytes = KeyValueCommandCodec.LengthOf(new WriteCommand(request.Session, request.Sequence, request.Operation));
-        var isUrgent = (hasPriority && bytes <= SiloLoad.VitalWriteBytes) || request.Operation is FinishOperation or AskOperation;
+        var storedBytes = bytes + (int)PatchOperation.ExpansionOf(request.Operation);
+        var isUrgent = (hasPriority && storedBytes <= SiloLoad.VitalWriteBytes) || request.Operation is FinishOperation or AskOperation;
         if (catchUp.IsOn
             && catchUp.Admit(request.Session, request.Sequence, EntryHeaderBytes + bytes, isUrgent, request.Timeout) is { } early)
         {
             return early;
         }
 
-        if (Load?.AdmitsWrite(bytes, isUrgent) ?? true)
+        if (Load?.AdmitsWrite(storedBytes, isUrgent) ?? true)
         {
             return null;
         }

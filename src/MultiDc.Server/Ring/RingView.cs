@@ -130,9 +130,16 @@ internal sealed class RingView(IOptions<MultiDcOptions> options, StoredRing? sto
     /// <summary>The greatest size in bytes of each shard with this name. Null: no limit.</summary>
     public long? MaxShardBytesOf(string group) => known.Policies.TryGetValue(group, out var policy) ? policy.Keyspace.MaxShardBytes : null;
 
-    /// <summary>Describes which limit of the keyspace a write exceeds. Null if none.</summary>
-    public string? DescribeProblem(string group, WriteOperation operation) =>
-        known.Policies.TryGetValue(group, out var policy) ? policy.Keyspace.DescribeProblem(operation) : null;
+    /// <summary>Describes which limit of the keyspace a write exceeds, or which silo could not read it. Null if none.</summary>
+    public string? DescribeProblem(string group, WriteOperation operation)
+    {
+        if (PatchOperation.ExpansionOf(operation) > 0 && Ring.Members.FirstOrDefault(PatchOperation.IsTooOld) is { } old)
+        {
+            return $"silo {old.Silo} in {old.Datacenter} cannot read a patch until it is upgraded. Send the whole value";
+        }
+
+        return known.Policies.TryGetValue(group, out var policy) ? policy.Keyspace.DescribeProblem(operation) : null;
+    }
 
     private ImmutableArray<DatacenterTag> LeadersOf(ImmutableDictionary<string, Policy> policies, string group) =>
         policies.TryGetValue(group, out var policy) && !policy.Leaders.IsEmpty ? policy.Leaders : configuredLeaders;

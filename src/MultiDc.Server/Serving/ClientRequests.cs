@@ -522,7 +522,7 @@ internal sealed class ClientRequests(
     private static bool MayGrow(WriteOperation operation) => operation switch
     {
         PutOperation put => !RunningSiloRecords.Contains(put),
-        CompareAndSetOperation or AddOperation or AppendOperation or MaxOperation => true,
+        CompareAndSetOperation or AddOperation or AppendOperation or MaxOperation or PatchOperation => true,
         BatchOperation batch => batch.Then.Concat(batch.Else).Any(MayGrow),
         _ => false,
     };

@@ -48,7 +48,7 @@ internal readonly record struct KeyUse(ReadOnlyMemory<byte> Key, bool IsWrite)
     private static KeyUse? OfOne(WriteOperation operation) => operation switch
     {
         GetOperation => new(operation.Key, false),
-        PutOperation or DeleteOperation or CompareAndSetOperation or AddOperation or AppendOperation or MaxOperation =>
+        PutOperation or PatchOperation or DeleteOperation or CompareAndSetOperation or AddOperation or AppendOperation or MaxOperation =>
             new(operation.Key, true),
         _ => null,
     };

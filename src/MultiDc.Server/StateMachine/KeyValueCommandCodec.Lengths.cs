@@ -31,6 +31,7 @@ internal static partial class KeyValueCommandCodec
     private static int LengthOf(WriteOperation operation) => LengthOf(operation.Key) + operation switch
     {
         PutOperation put => (put.Lease.IsNone ? 0 : Number) + LengthOf(put.Value),
+        PatchOperation patch => (3 * Number) + Length + LengthOf(patch.Delta),
         CompareAndSetOperation set => LengthOf(set.Expected ?? default) + LengthOf(set.Value),
         AppendOperation append => LengthOf(append.Value),
         GrantLeaseOperation { Owner: { } owner } => Number + 1 + Length + Encoding.UTF8.GetByteCount(owner.Name),

@@ -11,6 +11,7 @@ namespace MultiDc.Server.StateMachine;
 /// add, max        the number (8)
 /// append          the value
 /// put with lease  the lease (8), the value
+/// patch           the lease (8), the base revision (8), the result's length (4) and hash (8), the delta with its length
 /// grant           the time to live in milliseconds (8)
 /// grant to a user the same, 1 if his share is limited or else 0 (1), his name with its length
 /// keep-alive      the number of leases (4), each lease (8)
@@ -29,6 +30,7 @@ internal static partial class KeyValueCommandCodec
     private static Kind KindOf(WriteOperation operation) => operation switch
     {
         PutOperation put => put.Lease.IsNone ? Kind.Put : Kind.PutWithLease,
+        PatchOperation => Kind.Patch,
         DeleteOperation => Kind.Delete,
         DeletePrefixOperation => Kind.DeletePrefix,
         CompareAndSetOperation => Kind.CompareAndSet,
@@ -75,6 +77,13 @@ internal static partial class KeyValueCommandCodec
                 }
 
                 writer.WriteBytes(put.Value);
+                break;
+            case PatchOperation patch:
+                writer.WriteUInt64(patch.Lease.Value);
+                writer.WriteUInt64(patch.Base.Value);
+                writer.WriteInt32(patch.Length);
+                writer.WriteUInt64(patch.Hash);
+                writer.WriteBytes(patch.Delta);
                 break;
             case GrantLeaseOperation grant:
                 writer.WriteUInt64((ulong)grant.Ttl.TotalMilliseconds);
@@ -264,12 +273,26 @@ internal static partial class KeyValueCommandCodec
         while (steps.Count < steps.Capacity)
         {
             var kind = (Kind)FieldBytes.ReadByte(ref rest);
-            steps.Add(kind is Kind.Put or Kind.PutWithLease or Kind.Delete or Kind.Add or Kind.Append or Kind.Max or Kind.Get or Kind.Fence
-                ? ReadOperation(kind, ref rest)
-                : kind == Kind.DeletePrefix ? new DeletePrefixOperation(FieldBytes.ReadPresentBytes(ref rest, "a prefix"))
-                : throw new FormatException($"an operation of kind {(byte)kind} in a batch"));
+            steps.Add(kind switch
+            {
+                Kind.Put or Kind.PutWithLease or Kind.Delete or Kind.Add or Kind.Append or Kind.Max or Kind.Get or Kind.Fence =>
+                    ReadOperation(kind, ref rest),
+                Kind.DeletePrefix => new DeletePrefixOperation(FieldBytes.ReadPresentBytes(ref rest, "a prefix")),
+                Kind.Patch => ReadPatch(ref rest),
+                _ => throw new FormatException($"an operation of kind {(byte)kind} in a batch"),
+            });
         }
 
         return steps.MoveToImmutable();
+    }
+
+    private static PatchOperation ReadPatch(ref ReadOnlyMemory<byte> rest)
+    {
+        var key = FieldBytes.ReadPresentBytes(ref rest, "the key of a patch");
+        var lease = new LeaseId(FieldBytes.ReadUInt64(ref rest));
+        var revision = new Revision(FieldBytes.ReadUInt64(ref rest));
+        var length = FieldBytes.ReadInt32(ref rest);
+        var hash = FieldBytes.ReadUInt64(ref rest);
+        return new(key, revision, length, hash, FieldBytes.ReadPresentBytes(ref rest, "the delta of a patch")) { Lease = lease };
     }
 }

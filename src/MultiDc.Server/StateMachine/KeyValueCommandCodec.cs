@@ -73,6 +73,9 @@ internal static partial class KeyValueCommandCodec
         BatchWithLease = 27,
         BatchWithIndexes = 28,
         Track = 29,
+
+        // Since release 0.7.0. Only in a batch.
+        Patch = 30,
     }
 
     /// <summary>True if the command writes one key, and has neither a lease nor a time to live.</summary>

@@ -235,6 +235,9 @@ internal sealed partial class KeyValueStateMachine
                 var whole = present is null ? append.Value : (byte[])[.. present.Value.Span, .. append.Value.Span];
                 return (await WriteAsync(index, operation.Key, row, before, whole, present?.Lease ?? default, changes), new(Number: length));
 
+            case PatchOperation patch:
+                return await ApplyPatchAsync(index, patch, present, changes);
+
             case GetOperation:
                 return (SessionOutcome.Applied, new(present));
 

@@ -91,9 +91,13 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
     /// <summary>Counts the rows that entries have read. It wraps around. Any thread may read it.</summary>
     public int RowsRead { get; private set; }
 
-    /// <summary>Applies committed entries, in order. It begins no further one when it has read <paramref name="maxRows"/> rows.</summary>
+    /// <summary>
+    /// Applies committed entries, in order. It begins no further one when it has read <paramref name="maxRows"/> rows, or has expanded
+    /// patches to <paramref name="maxExpandedBytes"/>.
+    /// </summary>
     /// <returns>One result for each applied entry. An entry that is not a command changes nothing and succeeds.</returns>
-    public async ValueTask<ApplyResult[]> ApplyAsync(IReadOnlyList<LogEntry> entries, int maxRows = int.MaxValue, RowWindow? oldRows = null)
+    public async ValueTask<ApplyResult[]> ApplyAsync(
+        IReadOnlyList<LogEntry> entries, int maxRows = int.MaxValue, RowWindow? oldRows = null, long maxExpandedBytes = long.MaxValue)
     {
         window = oldRows;
         var results = new ApplyResult[entries.Count];
@@ -102,6 +106,7 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
         deletesOfAbsentKeys.Clear();
         rows.FreedBytes = 0;
         rows.ShortLived.Clear();
+        expandedBytes = 0;
         var rowsBefore = RowsRead;
         for (var i = 0; i < results.Length; i++)
         {
@@ -122,7 +127,7 @@ internal sealed partial class KeyValueStateMachine(IReplicaState state, KeyRange
 
             TellChanges(new(entries[i].Index.Value));
             SizeChangeAtMark = entries[i].Index == MarkedIndex ? SizeChange : SizeChangeAtMark;
-            if (unchecked(RowsRead - rowsBefore) >= maxRows)
+            if (unchecked(RowsRead - rowsBefore) >= maxRows || expandedBytes >= maxExpandedBytes)
             {
                 Array.Resize(ref results, i + 1);
             }

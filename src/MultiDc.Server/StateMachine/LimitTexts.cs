@@ -6,6 +6,7 @@ namespace MultiDc.Server.StateMachine;
 internal static class LimitTexts
 {
     public const string Sum = "the sum does not fit into 64 bits";
+    public const string Patch = "the patch does not fit the key's value. Send the whole value";
     public const string LeasesOfUser = "a user with prefix permissions may hold only half of the leases that others leave free, and has "
         + "reached that limit";
 

@@ -34,13 +34,17 @@ internal sealed class Machine(KeyRange range)
             machine.LoadAsync().AsTask().Wait();
         }
 
-        return machine.ApplyAsync(entries).AsTask().Result;
+        return machine.ApplyAsync(entries, maxExpandedBytes: MaxExpandedBytes).AsTask().Result;
     }
 
     public ApplyResult Apply(KeyValueCommand command) => Apply([command])[0];
 
     /// <summary>The intents and decisions, after something was applied.</summary>
     public OpenTransactions Open => machine!.Open;
+
+    public long MaxExpandedBytes { get; set; } = long.MaxValue;
+
+    public ShardSize SizeChange => machine!.SizeChange;
 
     public ulong? FirstDeadline => machine!.FirstDeadline;
 

@@ -56,6 +56,10 @@ public sealed class OperationGoldenTests
         ["delete prefix"] = (
             BatchOperation.Of(null, [new DeletePrefixOperation(Bytes("key"))]),
             "0208" + Session + NoGuard + Key + "00000000" + "01000000" + ("19" + Key) + "00000000"),
+        ["patch"] = (
+            BatchOperation.Of(null, [new PatchOperation(Bytes("key"), new(5), 258, 7, Bytes("v")) { Lease = new(0x20000000000003E8) }]),
+            "0208" + Session + NoGuard + Key + "00000000" + "01000000"
+            + ("1E" + Key + "E803000000000020" + "0500000000000000" + "02010000" + "0700000000000000" + "0100000076") + "00000000"),
         ["batch"] = (
             BatchOperation.Of(
                 [Compare.ValueEquals(Bytes("key"), Bytes("v")), Compare.ModifyRevision(Bytes("key"), CompareRelation.Less, new(5))],
@@ -77,6 +81,15 @@ public sealed class OperationGoldenTests
         Assert.Equal(hex, Convert.ToHexString(KeyValueCommandCodec.Encode(new WriteCommand(new(0x0102030405060708), new(9), operation)).Span));
         Assert.Equal(hex, Convert.ToHexString(KeyValueCommandCodec.Encode(KeyValueCommandCodec.Decode(Convert.FromHexString(hex))).Span));
         GoldenTests.Damage(Convert.FromHexString(hex), static bytes => KeyValueCommandCodec.Decode(bytes));
+    }
+
+    [Fact]
+    public void A_patch_keeps_its_meaning()
+    {
+        // Two bytes stay at the start and one at the end. The frame has a literal, and a match in the three bytes that it replaces.
+        var delta = Convert.FromHexString("02000000" + "01000000" + "28B52FFD2004" + "450000" + "082D" + "01" + "54010200" + "07" + "0000");
+        var patch = new PatchOperation(Bytes("key"), new(5), 7, 0x865180233DAD6F2C, delta);
+        Assert.Equal("ab-cdef", Text(PatchDecoder.TryExpand(patch, Bytes("abcdef"))));
     }
 
     [Fact]

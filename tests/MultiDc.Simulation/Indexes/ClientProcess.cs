@@ -7,6 +7,7 @@ using Microsoft.Extensions.Options;
 using MultiDc.Client;
 using MultiDc.Grains;
 using MultiDc.OrleansProviders;
+using MultiDc.OrleansProviders.GrainStorage;
 using MultiDc.OrleansProviders.Queueing;
 using MultiDc.OrleansProviders.Shared;
 using MultiDc.Routing.Links;
@@ -58,6 +59,9 @@ internal sealed class ClientProcess : IDatacenterLinks, IDisposable
     public ProcessClock Clock { get; }
 
     public IMultiDcClient Client => client;
+
+    /// <summary>It holds only a few states.</summary>
+    public KnownStates KnownStates => field ??= new(services.GetRequiredService<ProviderMetrics>()) { MaxBytes = 8_000 };
 
     public ProviderConnection Connect(QueueKind queue) =>
         new(services, new MultiDcStorageOptions { Application = "shop", Keyspace = IndexWorld.KeyspaceName }) { Queue = queue };

@@ -43,7 +43,7 @@ internal sealed class Edition
     public string Prefix { get; }
 
     /// <summary>A stored order as this version sees it.</summary>
-    public Order? Read(Order? stored) => stored is null ? null : Parse(stored.Serialize());
+    public Order? Read(Order? stored) => stored is null ? null : Parse(Encoding.UTF8.GetBytes(stored.ToString()));
 
     public string? ValueOf(Order? stored) => Read(stored) is { } order ? select(order) : null;
 

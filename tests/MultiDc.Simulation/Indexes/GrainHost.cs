@@ -34,7 +34,7 @@ internal sealed class GrainHost(IndexWorld world, ClientProcess process, Edition
     private static StateStore CreateStore(ClientProcess process)
     {
         var connection = process.Connect(default);
-        return new(connection, new(connection, NullLogger.Instance));
+        return new(connection, new(connection, NullLogger.Instance), process.KnownStates);
     }
 
     private IndexWriter? NewWriter(StoredGrain grain) => edition is null ? null : new([edition.Index], [edition.Index.Tracked], grain.Tag);

@@ -39,7 +39,7 @@ internal sealed class IndexLedger(IndexWorld world)
         {
             var entry = log.Entries[(int)(shadow.Applied.Value - log.StartIndex)];
             var before = shadow.Trackers;
-            shadow.Apply(entry);
+            Apply(shadow, entry);
             if (entry.Kind == EntryKind.Command && shadow.OwnsKeys && !world.IsDropped(replica.Shard))
             {
                 world.Conversation.Tell($"LOG {shadow.Id} {entry.Index}: {TransactionText.Of(KeyValueCommandCodec.Decode(entry.Payload))}");
@@ -74,6 +74,40 @@ internal sealed class IndexLedger(IndexWorld world)
 
     private static IndexTracker? TrackerOf(Edition edition, IndexTracker[] trackers) =>
         Array.Find(trackers, tracker => tracker.Index.IndexPrefix == edition.Prefix);
+
+    private void Apply(ShadowShard shard, LogEntry entry)
+    {
+        var command = entry.Kind == EntryKind.Command ? KeyValueCommandCodec.Decode(entry.Payload) : null;
+        if (command is not WriteCommand { Operation: BatchOperation { Then: [PatchOperation patch, ..] } })
+        {
+            shard.Apply(entry);
+            return;
+        }
+
+        var uncounted = shard.Size.Bytes - shard.CountedBytes;
+        var result = shard.Apply(entry);
+        var key = Encoding.UTF8.GetString(patch.Key.Span);
+
+        // The batch's condition fails first if the state has changed. So a refusal means a wrong base, and costs a round trip.
+        if (result is Rejected { Reason: RejectionReason.PreconditionFailed })
+        {
+            world.Violations.Report("PatchesFit", $"entry {entry.Index} of {shard.Id} has a patch that does not fit '{key}'");
+        }
+
+        if (shard.Size.Bytes - shard.CountedBytes != uncounted)
+        {
+            world.Violations.Report("WholeSizes", $"the size of {shard.Id} does not count the value that entry {entry.Index} has stored");
+        }
+
+        if (shard.Find(key) is { } stored && stored.ModifyRevision.Value == entry.Index.Value)
+        {
+            world.Counts.Hit("PatchApplied");
+            if (Decode(stored)?.Serialize().AsSpan().SequenceEqual(stored.Value.Span[2..]) != true)
+            {
+                world.Violations.Report("WholeValues", $"entry {entry.Index} of {shard.Id} has stored a state that nobody wrote");
+            }
+        }
+    }
 
     private void Check(ShadowShard shard, IndexTracker[] before)
     {

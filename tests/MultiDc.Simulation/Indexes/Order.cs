@@ -15,11 +15,16 @@ internal sealed class Order
     /// <exception cref="FormatException">The content is not an order.</exception>
     public static Order Parse(ReadOnlyMemory<byte> content)
     {
-        var fields = Encoding.UTF8.GetString(content.Span).Split('|');
+        var fields = Encoding.UTF8.GetString(content.Span).Split('\n')[0].Split('|');
         return new() { Id = int.Parse(fields[0], CultureInfo.InvariantCulture), Customer = fields.ElementAtOrDefault(1) };
     }
 
-    public byte[] Serialize() => Encoding.UTF8.GetBytes(ToString());
+    /// <summary>Most orders have enough lines for a patch, and share some of them with the orders before.</summary>
+    public byte[] Serialize()
+    {
+        var lines = Enumerable.Range(Id / 4, Id % 8 == 0 ? 0 : 60).Select(static line => $"\nline {line} costs {line * 7_919 % 10_007}");
+        return Encoding.UTF8.GetBytes(ToString() + string.Concat(lines));
+    }
 
     public override string ToString() => Customer is null ? $"{Id}" : $"{Id}|{Customer}";
 }

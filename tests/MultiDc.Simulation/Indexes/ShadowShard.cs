@@ -42,6 +42,9 @@ internal sealed class ShadowShard : IReplicaState
 
     public ShardSize Size => Enumerable.Range(0, rows.Count).Aggregate(default(ShardSize), (sum, at) => sum + StateRows.SizeOf(rows[at]));
 
+    /// <summary>What the state machine has counted for the quota. It does not begin at zero.</summary>
+    public long CountedBytes => machine.SizeChange.Bytes;
+
     public IEnumerable<KeyValueEntry> Entries => Enumerable.Range(0, rows.Count).Select(at => rows[at])
         .Where(static row => row.Key.Span[0] == StateRows.EntryKey([]).Span[0])
         .Select(static row => StateRows.DecodeEntry(StateRows.KeyOfEntryRow(row.Key), row.Value));
@@ -52,10 +55,12 @@ internal sealed class ShadowShard : IReplicaState
         return rows.Get(StateRows.EntryKey(bytes)) is { } row ? StateRows.DecodeEntry(bytes, row) : null;
     }
 
-    public void Apply(LogEntry entry)
+    public WriteResult Apply(LogEntry entry)
     {
-        Invariant.Require(machine.ApplyAsync([entry]).AsTask().IsCompletedSuccessfully, "rows in memory are changed at once");
+        var applying = machine.ApplyAsync([entry]).AsTask();
+        Invariant.Require(applying.IsCompletedSuccessfully, "rows in memory are changed at once");
         hashes[rows.Applied] = rows.Hash;
+        return applying.Result[0].Result;
     }
 
     /// <summary>True if a replica has other rows than the shadow had after the same entry.</summary>

@@ -21,6 +21,7 @@ internal static class TransactionText
             + $"then [{string.Join("; ", batch.Then.Select(Of))}]",
         AppendOperation append => $"append {Text(append.Key)} {Text(append.Value)}",
         PutOperation put => $"put {Text(put.Key)} {Text(put.Value)}{(put.Lease.IsNone ? "" : $"lease {put.Lease}")}",
+        PatchOperation patch => $"patch {Text(patch.Key)}@{patch.Base} to {patch.Length} bytes",
         DeleteOperation delete => $"delete {Text(delete.Key)}",
         GetOperation get => $"get {Text(get.Key)}",
         _ => $"{content}",

@@ -45,7 +45,7 @@ internal sealed class StoreUser : IDisposable
         Locks = new(client, machine, world.Random.NextFraction);
         Reminders = new(services, Options.Create(new MultiDcReminderTableOptions { Application = Application, Keyspace = keyspace }));
         var connection = new ProviderConnection(services, new MultiDcStorageOptions { Application = Application, Keyspace = keyspace });
-        States = new(connection, new(connection, NullLogger.Instance));
+        States = new(connection, new(connection, NullLogger.Instance), new(services.GetRequiredService<ProviderMetrics>()));
     }
 
     public DatacenterId Datacenter { get; }

@@ -54,7 +54,7 @@ internal static class RestoreGate
             && batch.Then.Concat(batch.Else).All(step => StaysOpen(keyspace, step)),
         PutOperation put => StaysOpen(keyspace, put.Key.Span, put.Value.Span),
         CompareAndSetOperation set => StaysOpen(keyspace, set.Key.Span, set.Value.Span),
-        AddOperation or AppendOperation or MaxOperation => StaysOpen(keyspace, operation.Key.Span, []),
+        AddOperation or AppendOperation or MaxOperation or PatchOperation => StaysOpen(keyspace, operation.Key.Span, []),
         _ => StaysOpen(keyspace, operation.Key.Span),
     };
 

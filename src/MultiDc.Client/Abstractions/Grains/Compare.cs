@@ -48,6 +48,13 @@ public sealed record Compare(
     [property: Id(3)] ReadOnlyMemory<byte> Value,
     [property: Id(4)] ulong Number)
 {
+    /// <summary>
+    /// For a condition that the key's last change is one revision: the value that it had then. Empty if the writer does not know it. It
+    /// does not travel, but lets the client send the key's put as a <see cref="PatchOperation"/>.
+    /// </summary>
+    [field: NonSerialized]
+    internal ReadOnlyMemory<byte> KnownValue { get; init; }
+
     /// <summary>The key exists.</summary>
     public static Compare Exists(ReadOnlyMemory<byte> key) => Version(key, CompareRelation.Greater, 0);
 

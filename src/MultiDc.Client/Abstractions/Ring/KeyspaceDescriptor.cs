@@ -426,6 +426,7 @@ public sealed partial record KeyspaceDescriptor(
         Grains.TrackOperation when Partitioning != Partitioning.Hash => "an index needs a keyspace whose keys are distributed by hash",
         _ when MaxValueBytes is null => null,
         Grains.PutOperation put => DescribeValueProblem(put.Value.Length),
+        Grains.PatchOperation patch => DescribeValueProblem(patch.Length),
         Grains.CompareAndSetOperation set => DescribeValueProblem(set.Value.Length),
         Grains.AppendOperation append => DescribeValueProblem(append.Value.Length),
         Grains.BatchOperation batch => batch.Then.Concat(batch.Else).Select(DescribeProblem).FirstOrDefault(static problem => problem is not null),
