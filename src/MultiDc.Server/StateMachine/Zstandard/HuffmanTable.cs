@@ -58,10 +58,10 @@ internal sealed class HuffmanTable
     public void DecodeOneStream(ReadOnlySpan<byte> stream, Span<byte> literals)
     {
         var bits = new BackwardBits(stream);
-        foreach (ref var literal in literals)
+        for (var at = 0; at < literals.Length; at++)
         {
             var cell = cells[bits.Peek(codeBits)];
-            literal = cell.Symbol;
+            literals[at] = cell.Symbol;
             bits.Skip(cell.Bits);
         }
 
