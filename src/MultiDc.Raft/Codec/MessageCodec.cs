@@ -161,6 +161,26 @@ internal static class MessageCodec
         return VersionOf(message) == version ? message : throw new CodecException($"a {type} in format version {version}, which it does not need");
     }
 
+    /// <summary>The number of bytes at the beginning of an encoded message that contain no part of an entry or a snapshot.</summary>
+    public static int LengthWithoutData(ReadOnlySpan<byte> message)
+    {
+        const int NumbersBeforeEntries = 6;
+        var type = message is [_, var second, ..] ? (MessageType)second : default;
+        if (type != MessageType.AppendRequest)
+        {
+            return type is 0 or MessageType.SnapshotRequest or > MessageType.CommitOffer ? 0 : message.Length;
+        }
+
+        var length = 2;
+        for (var numbers = 0; numbers < NumbersBeforeEntries && length < message.Length; length++)
+        {
+            numbers += message[length] < 0x80 ? 1 : 0;
+        }
+
+        // The last of these numbers counts the entries.
+        return message[length - 1] == 0 ? message.Length : length;
+    }
+
     private static byte VersionOf(RaftMessage message) => message switch
     {
         HeartbeatResponse response when response.Promise != LeasePromise.None => 2,

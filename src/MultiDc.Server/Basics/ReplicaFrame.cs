@@ -72,7 +72,7 @@ internal sealed record ReplicaFrame(
 /// </summary>
 internal static class FrameMessages
 {
-    private const byte Version = 1;
+    public const byte Version = 1;
 
     // Enough for each message without its entries. Only one with the configuration of a large group needs more. Then the writer grows.
     private const int MaxBytesWithoutEntries = 64;

@@ -5,10 +5,12 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using MultiDc.Access;
 using MultiDc.Routing.Bulk;
+using MultiDc.Routing.Compact;
 using MultiDc.Routing.Links;
 using MultiDc.Routing.Tls;
 using MultiDc.Server.Access.Gateway;
 using MultiDc.Server.OrleansInternals;
+using MultiDc.Server.Replicas.Transport;
 using MultiDc.Storage;
 using Orleans.Configuration;
 
@@ -48,6 +50,7 @@ internal static class SiloConnections
             connections.ConfigureGatewayInboundConnection(RenewalConnections.Divert);
             connections.ConfigureGatewayInboundConnection(ProbeConnections.Divert);
             connections.ConfigureGatewayInboundConnection(AcceptPacing);
+            connections.ConfigureGatewayInboundConnection(AcceptCompaction);
         });
 
         // The guard and the limits are last, because they accept only Orleans' messages.
@@ -73,6 +76,9 @@ internal static class SiloConnections
 
     private static void AcceptPacing(IConnectionBuilder pipe) =>
         pipe.Use(static next => connection => PacedConnection.AcceptAsync(connection, next, TimeProvider.System));
+
+    private static void AcceptCompaction(IConnectionBuilder pipe) =>
+        pipe.Use(static next => connection => CompactConnection.AcceptAsync(connection, next, PublicBodies.Divide));
 
     private static void WrapListeners(IServiceCollection services)
     {

@@ -58,7 +58,7 @@ internal static class SiloServices
             options, provider.Get<TimeProvider>(), provider.Get<LinkMetrics>(), provider.Get<ILoggerFactory>()))
         .AddSingleton<IDatacenterLinks>(provider => new DatacenterLinks(
             options, provider.Get<IGrainFactory>(), provider.Get<ConnectionSecurity>(), provider.Get<TimeProvider>(),
-            provider.Get<LinkMetrics>(), provider.Get<ILoggerFactory>())
+            provider.Get<LinkMetrics>(), provider.Get<ILoggerFactory>(), PublicBodies.Divide)
         {
             OwnSilos = provider.GetService<OwnSilos>(),
             MayHaveSiloIn = MayHaveSiloIn(provider, options),

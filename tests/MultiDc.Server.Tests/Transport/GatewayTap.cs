@@ -27,6 +27,14 @@ internal sealed class GatewayTap : IAsyncDisposable
 
     public int Accepted => connections.Count;
 
+    public long SentBytes => connections.Sum(static connection =>
+    {
+        lock (connection.Sent)
+        {
+            return connection.Sent.Length;
+        }
+    });
+
     /// <summary>Closes all connections. New ones lead to this port, or are closed if it is zero.</summary>
     public void LeadTo(int port)
     {

@@ -3,6 +3,7 @@ using System.Collections.Frozen;
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging;
+using MultiDc.Routing.Compact;
 using MultiDc.Routing.Tls;
 
 namespace MultiDc.Routing.Links;
@@ -41,10 +42,14 @@ internal sealed partial class DatacenterLinks : IDatacenterLinks, IAsyncDisposab
     /// <summary>The same with connections that are secured as the silo's others are.</summary>
     internal DatacenterLinks(
         MultiDcTopologyOptions options, IGrainFactory? grains, ConnectionSecurity security, TimeProvider time, LinkMetrics metrics,
-        ILoggerFactory loggers)
+        ILoggerFactory loggers, BodyRule? bodies = null)
         : this(
             options, grains,
-            SurroundingsOf(options, options.ClusterId, security, time, metrics, loggers) with { Cpu = CpuPressure.OfProcess },
+            SurroundingsOf(options, options.ClusterId, security, time, metrics, loggers) with
+            {
+                Cpu = CpuPressure.OfProcess,
+                Bodies = bodies,
+            },
             isClient: false)
     {
     }
@@ -55,7 +60,7 @@ internal sealed partial class DatacenterLinks : IDatacenterLinks, IAsyncDisposab
         known = configured = [.. options.Datacenters.Select(static d => new DatacenterId(d.Name))];
         Witnesses = [.. options.Datacenters.Where(static d => d.Witness).Select(static d => new DatacenterId(d.Name)).Order()];
         ChosenSystem? system = isClient ? new(options.Links, surroundings.Time, surroundings.Loggers.CreateLogger<ChosenSystem>()) : null;
-        this.surroundings = surroundings with { IsClient = isClient, System = system };
+        this.surroundings = surroundings with { IsClient = isClient, System = system, LocalDatacenter = options.Datacenter };
         ReportSharedGateways(options, surroundings.Loggers.CreateLogger<DatacenterLinks>());
         var references = grains is null ? null : new GrainReferences(grains);
         ownCluster = isClient && references is not null ? new(references, this.surroundings) : null;

@@ -6,6 +6,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using MultiDc.Grains;
 using MultiDc.Routing.Bulk;
+using MultiDc.Routing.Compact;
 using MultiDc.Routing.OrleansInternals;
 
 namespace MultiDc.Routing.Links;
@@ -100,7 +101,7 @@ internal sealed partial class GatewayClient : IAsyncDisposable
         var secure = surroundings.Security?.OpenTo(datacenter) ?? (static next => next);
         buildHost = () => GatewayHost.Build(
             datacenter, surroundings.ServiceId, new(address, () => !connections.IsEmpty, time) { MayDial = MayDial }, clientLoggers, Track,
-            next => secure(Pace(next, surroundings.BulkOf)), RetryAsync, isForBulkCalls: surroundings.BulkOf is not null);
+            next => secure(Frame(next, surroundings)), RetryAsync, isForBulkCalls: surroundings.BulkOf is not null);
         Bulk = openBulk is null ? null : new(this, openBulk, time, metrics);
         host = buildHost();
         if (!surroundings.IsLane)
@@ -193,8 +194,18 @@ internal sealed partial class GatewayClient : IAsyncDisposable
 
     private bool MayDial() => !dialsOnce || Interlocked.Exchange(ref hasDialed, 1) == 0;
 
-    private ConnectionDelegate Pace(ConnectionDelegate next, GatewayClient? light) =>
-        connection => light is { AcceptsPacing: true } ? PacedConnection.OpenAsync(connection, next, time) : next(connection);
+    private ConnectionDelegate Frame(ConnectionDelegate next, GatewaySurroundings surroundings)
+    {
+        // Bulk calls consist of values, which would not become any shorter.
+        if (surroundings.BulkOf is { } light)
+        {
+            return connection => light.AcceptsPacing ? PacedConnection.OpenAsync(connection, next, time) : next(connection);
+        }
+
+        return Datacenter.Value == surroundings.LocalDatacenter
+            ? next
+            : connection => CompactConnection.OpenAsync(connection, next, surroundings.Bodies);
+    }
 
     private ConnectionDelegate Track(ConnectionDelegate next) => async connection =>
     {

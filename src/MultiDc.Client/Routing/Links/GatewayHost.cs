@@ -27,7 +27,7 @@ internal static class GatewayHost
     /// <param name="address">The gateway.</param>
     /// <param name="loggers">What the client logs.</param>
     /// <param name="track">Sees every connection.</param>
-    /// <param name="secure">Encrypts every connection if TLS is on, and then paces it if it is for bulk calls.</param>
+    /// <param name="secure">Encrypts every connection if TLS is on, and then paces or compacts it.</param>
     /// <param name="retry">Called after a failed start. Returns whether to try again.</param>
     /// <param name="isForBulkCalls">True if a single call may need a long time on a narrow network.</param>
     public static IHost Build(

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using MultiDc.Routing.Compact;
 using MultiDc.Routing.Tls;
 
 namespace MultiDc.Routing.Links;
@@ -34,6 +35,12 @@ internal sealed record GatewaySurroundings(
 
     /// <summary>For the connection of bulk calls: the ordinary connection to the same gateway. Otherwise null.</summary>
     public GatewayClient? BulkOf { get; init; }
+
+    /// <summary>The datacenter of this process. Only the gateways of others get a <see cref="CompactConnection"/>.</summary>
+    public string? LocalDatacenter { get; init; }
+
+    /// <summary>Finds the protocol's own bytes in the calls of a silo. Null in a client.</summary>
+    public BodyRule? Bodies { get; init; }
 
     /// <summary>Encrypts the connections. Null: nobody does.</summary>
     public ConnectionSecurity? Security { get; init; }
