@@ -186,12 +186,13 @@ internal abstract partial class RecordKeeper<T>(
             return;
         }
 
+        var polled = shards.Poll(key, Patience);
         using var timer = new PeriodicTimer(period, time);
         do
         {
             try
             {
-                var read = await shards.Router.ReadAsync(ShardId.Ring, shards.RingPlaces, key, Patience, stoppingToken);
+                var read = await polled.ReadAsync(stoppingToken);
                 if (read is not ReadServed { Entry: var entry })
                 {
                     UseLastCopy();

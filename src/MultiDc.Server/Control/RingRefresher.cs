@@ -71,7 +71,7 @@ internal sealed partial class RingRefresher(
             view.Learn(told);
         }
 
-        var outcome = await shard.ChangeAsync(ring => IsOutside(ring) ? ring
+        var outcome = await shard.RefreshAsync(ring => IsOutside(ring) ? ring
             : keyspaces.WithConfigured(ring.WithMembersOf(links.Local, PresentSilos.ToMembers(silos, ring))));
         if (outcome is not Applied)
         {

@@ -9,8 +9,10 @@ namespace MultiDc.Server.Ring;
 /// <inheritdoc/>
 internal sealed class RingRecords(ShardRouter router, Func<IReadOnlyList<ReplicaPlace>> places, TimeSpan patience) : IRingRecords
 {
+    /// <summary>A key that never exists. Reading it gives only the shard's revision.</summary>
+    public const string NoRecord = "none";
+
     private const int RecordsPerPage = KeyValueReader.MaxPageEntries;
-    private const string NoRecord = "none";
 
     public async Task<ReadOnlyMemory<byte>?> GetAsync(string key) => (await ReadAsync(key)).Entry?.Value;
 

@@ -26,6 +26,7 @@ internal sealed partial class RingShard(
 
     private readonly SystemDatacenters system = new(links);
     private readonly RingMender mender = new(shards, links, gate, Patience, time, logger);
+    private readonly PolledRecord polled = shards.Poll(Key, Patience);
     private bool hasToldOtherwise;
 
     /// <summary>The newest ring that this datacenter knows. Null if it knows none.</summary>
@@ -39,12 +40,30 @@ internal sealed partial class RingShard(
 
     /// <summary>Reads the ring, changes it and writes it back. If somebody else has written it meanwhile, it starts again.</summary>
     /// <param name="change">Returns the next ring, or the same one if nothing is to be changed.</param>
-    public async Task<WriteResult> ChangeAsync(Func<RingSnapshot, RingSnapshot> change)
+    public Task<WriteResult> ChangeAsync(Func<RingSnapshot, RingSnapshot> change) =>
+        ReadAndChangeAsync(() => shards.Router.ReadAsync(ShardId.Ring, shards.RingPlaces, Key, Patience), change);
+
+    /// <summary>The same for the periodic refresh, which usually finds the ring unchanged. Its calls must not overlap.</summary>
+    public Task<WriteResult> RefreshAsync(Func<RingSnapshot, RingSnapshot> change) =>
+        ReadAndChangeAsync(() => polled.ReadAsync(CancellationToken.None), change);
+
+    /// <summary>Uses a ring that was read from the ring's shard, unless a newer one is known.</summary>
+    public void Adopt(RingSnapshot ring)
+    {
+        // Two changes may end in the opposite order. A ring that was only remembered is replaced by any that was read.
+        if (Latest is null || IsRemembered || ring.Replaces(Latest))
+        {
+            (Latest, IsRemembered) = (ring, false);
+            policies.Learn(ring);
+        }
+    }
+
+    private async Task<WriteResult> ReadAndChangeAsync(Func<Task<ReadResult>> readRing, Func<RingSnapshot, RingSnapshot> change)
     {
         for (var attempt = 0; attempt < MaxChangeAttempts; attempt++)
         {
             var hadOwnShard = (Latest?.RingShard ?? policies.Ring.RingShard) is not null;
-            var read = await shards.Router.ReadAsync(ShardId.Ring, shards.RingPlaces, Key, Patience);
+            var read = await readRing();
             if (read is not ReadServed { Entry: var entry })
             {
                 return new Rejected(RejectionReason.Unavailable, ((ReadRejected)read).Detail);
@@ -118,17 +137,6 @@ internal sealed partial class RingShard(
         {
             RetryAfter = RetryAfter,
         };
-    }
-
-    /// <summary>Uses a ring that was read from the ring's shard, unless a newer one is known.</summary>
-    public void Adopt(RingSnapshot ring)
-    {
-        // Two changes may end in the opposite order. A ring that was only remembered is replaced by any that was read.
-        if (Latest is null || IsRemembered || ring.Replaces(Latest))
-        {
-            (Latest, IsRemembered) = (ring, false);
-            policies.Learn(ring);
-        }
     }
 
     private static (RingSnapshot? Ring, string Damage) Read(KeyValueEntry? entry)

@@ -32,6 +32,12 @@ internal sealed class SystemShards(
     /// <param name="patience">The time limit of each request.</param>
     public RingRecords GetRecords(TimeSpan patience) => new(Router, () => RingPlaces, patience);
 
+    /// <summary>A reader of one record in the ring's shard, for a periodic job.</summary>
+    /// <param name="key">The record's key.</param>
+    /// <param name="patience">The time limit of each request.</param>
+    public PolledRecord Poll(byte[] key, TimeSpan patience) =>
+        new(key, (asked, cancellationToken) => Router.ReadAsync(ShardId.Ring, RingPlaces, asked, patience, cancellationToken));
+
     /// <summary>The register of homes.</summary>
     /// <param name="patience">The time limit of each request.</param>
     public ReplicaHomes GetRegister(TimeSpan patience) => new(GetRecords(patience));
