@@ -81,6 +81,8 @@
       href: operate/kubernetes.md
     - name: Size a silo
       href: operate/memory.md
+    - name: Traffic between datacenters
+      href: operate/traffic.md
     - name: Stores
       href: operate/stores.md
     - name: Deleted data

@@ -4,6 +4,7 @@ using System.IO.Pipelines;
 using System.Text;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.DependencyInjection;
+using MultiDc.Routing.Compact;
 using Orleans.Configuration;
 
 namespace MultiDc.Server.OrleansInternals;
@@ -82,18 +83,19 @@ internal static class DevelopmentGateway
         }
 
         buffer = (await reader.ReadAtLeastAsync(sizeof(int) + length)).Buffer;
-        var preamble = buffer.Length < sizeof(int) + length ? [] : buffer.Slice(0, sizeof(int) + length).ToArray();
+        var received = buffer.Length < sizeof(int) + length ? [] : buffer.Slice(0, sizeof(int) + length).ToArray();
+        var preamble = CompactGreeting.RemoveMark(received);
         var ending = EndingOf(id);
-        if (length < ending.Length || !preamble.AsSpan().EndsWith(ending))
+        if (preamble.Length < sizeof(int) + ending.Length || !preamble.AsSpan().EndsWith(ending))
         {
             reader.AdvanceTo(buffer.Start);
             return null;
         }
 
-        reader.AdvanceTo(buffer.GetPosition(preamble.Length));
+        reader.AdvanceTo(buffer.GetPosition(received.Length));
         byte[] exchanged = [.. preamble.AsSpan(..^ending.Length), .. EndingOf(replacement)];
         BinaryPrimitives.WriteInt32LittleEndian(exchanged, exchanged.Length - sizeof(int));
-        return exchanged;
+        return CompactGreeting.HasMark(received) ? CompactGreeting.AddMark(exchanged) : exchanged;
     }
 
     // The id is the last field. Orleans writes a short length as one byte whose lowest bit is set.

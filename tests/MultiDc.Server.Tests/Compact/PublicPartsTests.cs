@@ -66,12 +66,16 @@ public sealed class PublicPartsTests(PlainOrleans orleans)
         Assert.EndsWith("MultiDc.WriteRequest", TextOf(BytesOf(PartKind.Public, MessageOf(Head, request))), StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task A_gateway_that_knows_no_records_serves_a_client_that_offers_them_and_its_request_context_is_private()
+    [Theory]
+    [InlineData(PlainOrleans.ClusterId)]
+    [InlineData(PlainOrleans.Alias)]
+    public async Task A_gateway_without_records_serves_a_client_that_offers_them_whose_request_context_is_private(string clusterId)
     {
         const string Ticket = "a secret ticket";
-        using var client = orleans.BuildClient(static builder => ClientConnections.AddOutbound(
-            builder, static next => connection => CompactConnection.OpenAsync(connection, next, bodies: null)));
+        using var client = orleans.BuildClient(
+            static builder => ClientConnections.AddOutbound(
+                builder, static next => connection => CompactConnection.OpenAsync(connection, next, bodies: null)),
+            clusterId);
         await client.StartAsync();
         RequestContext.Set("ticket", Ticket);
         await client.Services.GetRequiredService<IGrainFactory>().GetGrain<IManagementGrain>(0).GetHosts();

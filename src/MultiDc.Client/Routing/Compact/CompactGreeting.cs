@@ -31,7 +31,8 @@ internal static class CompactGreeting
         return received.Length < sizeof(int) + length ? null : received.Slice(0, sizeof(int) + length).ToArray();
     }
 
-    public static bool HasMark(byte[] greeting) => greeting.AsSpan().EndsWith(Mark);
+    public static bool HasMark(byte[] greeting) =>
+        greeting.Length > sizeof(int) + Mark.Length && greeting.AsSpan().EndsWith(Mark);
 
     public static byte[] AddMark(byte[] greeting) => CorrectLength([.. greeting, .. Mark]);
 
