@@ -24,7 +24,7 @@ internal sealed partial class Callers(IGrainFactory grains, ITransactionClient t
     /// <summary>
     /// "work BANK HOME..." starts callers for the grains of these homes, and "rest" ends them. "successes" counts what each caller has
     /// done, and "reads" only what the counters' callers have. "check" reads all once more.
-    /// "settle SET HOME" activates a new set of counters, "pace SET HOME..." calls them at a fixed rate, and "idle" does nothing.
+    /// "settle SET HOME" activates a new set of counters, and "pace SET HOME..." calls them at a fixed rate.
     /// </summary>
     public async Task<string> ObeyAsync(string[] order)
     {
@@ -39,8 +39,6 @@ internal sealed partial class Callers(IGrainFactory grains, ITransactionClient t
                 ];
                 successes = new int[steps.Length];
                 working = Task.WhenAll(steps.Select(RepeatAsync));
-                return "";
-            case ["idle", ..]:
                 return "";
             case ["settle", var set, var home]:
                 return $"{await SettleAsync(set, home)}";

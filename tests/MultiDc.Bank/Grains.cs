@@ -14,6 +14,8 @@ internal interface ICounterGrain : IGrainWithStringKey
     Task<int> IncrementAsync(int expected);
 
     Task<string> GetClusterAsync();
+
+    Task<int> GetProcessAsync();
 }
 
 /// <summary>A counter that rarely changes, and that other clusters read from their caches.</summary>
@@ -73,6 +75,8 @@ internal sealed class CounterGrain([PersistentState("count")] IPersistentState<i
     : NumberGrain(stored), ICounterGrain
 {
     public Task<string> GetClusterAsync() => Task.FromResult(cluster.Value.ClusterId);
+
+    public Task<int> GetProcessAsync() => Task.FromResult(Environment.ProcessId);
 }
 
 internal sealed class PriceGrain([PersistentState("price")] IPersistentState<int> stored) : NumberGrain(stored), IPriceGrain;

@@ -8,12 +8,13 @@ using MultiDc.Bank.Streams;
 using MultiDc.OrleansProviders;
 using Orleans.Configuration;
 
-// One silo with its callers. The drill gives orders on standard input, and judges the file of events.
-if (args is not [var configuration, var application, var cluster, var endpoint, var eventFile, var mode]
-    || mode is not ("global" or "plain" or "streams" or "streams-unchecked"))
+// One silo with its callers, or an Orleans client. The drill gives orders on standard input, and judges the file of events.
+if (args is not [var configuration, var application, var cluster, var endpoint, var eventFile, var mode, .. var gateway]
+    || gateway.Length > 1 || mode is not ("global" or "plain" or "streams" or "streams-unchecked"))
 {
     Console.Error.WriteLine(
-        "usage: multidc-bank CONFIGURATION APPLICATION CLUSTER ADDRESS:PORT EVENTS global|plain|streams|streams-unchecked");
+        "usage: multidc-bank CONFIGURATION APPLICATION CLUSTER ADDRESS:PORT EVENTS global|plain|streams|streams-unchecked "
+        + "[GATEWAY-PORT|client]");
     return 2;
 }
 
@@ -29,10 +30,47 @@ builder.Configuration.AddJsonFile(Path.GetFullPath(configuration)).AddInMemoryCo
 builder.Logging.AddSimpleConsole(static console => (console.SingleLine, console.TimestampFormat) = (true, "HH:mm:ss.fff "))
     .AddConsole(static console => console.LogToStandardErrorThreshold = LogLevel.Trace)
     .SetMinimumLevel(LogLevel.Warning).AddFilter("MultiDc.OrleansProviders", LogLevel.Information);
-builder.UseOrleans(silo =>
+if (gateway is ["client"])
+{
+    builder.UseOrleansClient(client => client.Configure<ClusterOptions>(ids => ids.ClusterId = cluster)
+        .UseMultiDcClustering(options => options.Keyspace = keyspace).UseMultiDcGlobalGrains().UseTransactions());
+}
+else
+{
+    builder.UseOrleans(ConfigureSilo);
+}
+
+using var host = builder.Build();
+await host.StartAsync();
+var callers = ActivatorUtilities.CreateInstance<Callers>(host.Services, events);
+using var hits = callers.RecordHits();
+Func<string[], Task<string>> obey = callers.ObeyAsync;
+if (hasStreams && gateway is not ["client"])
+{
+    obey = ActivatorUtilities.CreateInstance<StreamOrders>(host.Services, Path.GetFileName(eventFile)).ObeyAsync;
+}
+
+while (await Task.Run(Console.ReadLine) is { } order)
+{
+    Console.WriteLine($"{order}\t{await AnswerAsync(order.Split(' '))}");
+}
+
+await obey(["rest"]);
+await host.StopAsync();
+return 0;
+
+async Task<string> AnswerAsync(string[] order) => order switch
+{
+    ["idle", ..] => "",
+    ["reach", var home, .. var sets] => $"{await new Survey(host.Services.GetRequiredService<IGrainFactory>()).ReachAsync(home, sets)}",
+    _ => await obey(order),
+};
+
+void ConfigureSilo(ISiloBuilder silo)
 {
     var address = IPEndPoint.Parse(endpoint);
-    silo.ConfigureEndpoints(address.Address, address.Port, gatewayPort: 0).Configure<ClusterOptions>(ids => ids.ClusterId = cluster)
+    var gatewayPort = gateway is [var port] ? int.Parse(port) : 0;
+    silo.ConfigureEndpoints(address.Address, address.Port, gatewayPort).Configure<ClusterOptions>(ids => ids.ClusterId = cluster)
         .UseMultiDcClustering(options => options.Keyspace = keyspace)
         .AddMultiDcGrainStorageAsDefault(options => options.Keyspace = keyspace)
         .AddStateStorageBasedLogConsistencyProviderAsDefault().UseTransactions();
@@ -55,22 +93,4 @@ builder.UseOrleans(silo =>
     {
         StreamSetup.RemoveConsumers(silo);
     }
-});
-using var host = builder.Build();
-await host.StartAsync();
-var callers = ActivatorUtilities.CreateInstance<Callers>(host.Services, events);
-using var hits = callers.RecordHits();
-Func<string[], Task<string>> obey = callers.ObeyAsync;
-if (hasStreams)
-{
-    obey = ActivatorUtilities.CreateInstance<StreamOrders>(host.Services, Path.GetFileName(eventFile)).ObeyAsync;
 }
-
-while (await Task.Run(Console.ReadLine) is { } order)
-{
-    Console.WriteLine($"{order}\t{await obey(order.Split(' '))}");
-}
-
-await obey(["rest"]);
-await host.StopAsync();
-return 0;

@@ -31,6 +31,7 @@ public sealed class GlobalGrainTests(ITestOutputHelper output)
             .. Enum.GetNames<GrainFault>(),
             .. Enum.GetNames<Partition>(),
             .. Enum.GetNames<Rollout>(),
+            .. Enum.GetNames<Loss>(),
             "Detour", "GrainHangs", "Relapse", "RestartWhileUnreachable", "CacheHit", "Renew", "Revoke", "Followed",
             "ActivationFailed", "CallFromDeactivation", "Drained", "GlobalGrainOutcomeUnknownException", "GlobalGrainUnavailableException",
             "LastWrite", "LateWriteLanded", "LateWriteRefused", "LeaseExpired", "Migrated",

@@ -35,6 +35,19 @@ internal interface IRelayListener
     Task StopAsync();
 }
 
+/// <summary>See <see cref="Neighbors"/>.</summary>
+internal interface INeighbors
+{
+    /// <summary>False if only Orleans' own probes may declare a silo dead.</summary>
+    bool AllowsEviction { get; }
+
+    /// <summary>Asks a silo of this cluster for a message.</summary>
+    void Probe(SiloAddress silo);
+
+    /// <summary>Null if there is no connection.</summary>
+    TimeSpan? SinceLastMessageOf(SiloAddress silo);
+}
+
 /// <summary>See <see cref="GlobalGrainRules"/>.</summary>
 internal interface IGlobalGrainRules
 {

@@ -107,6 +107,7 @@ internal sealed partial class SiloUpkeep(
         silo.BeginLease(lease, firstView);
         LogLease(logger, record.Cluster, record.Relay);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(held.Lost, stop);
+        var evicting = services.GetRequiredService<SiloEviction>().RunAsync(lease, ended.Token);
         try
         {
             await ServeAsync(lease, ended.Token);
@@ -118,6 +119,7 @@ internal sealed partial class SiloUpkeep(
 
             // The lease is released next, and the successors do not know this silo's readers.
             await activations.RevokeReadsAsync(static _ => true);
+            await evicting;
         }
 
         // The silo gives up a valid lease. Its grains get as long to stop as they do before a default lease expires.

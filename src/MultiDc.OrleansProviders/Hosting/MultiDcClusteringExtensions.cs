@@ -74,8 +74,9 @@ public static class MultiDcClusteringExtensions
     /// <inheritdoc cref="UseMultiDcClustering(IClientBuilder)"/>
     public static IClientBuilder UseMultiDcClustering(
         this IClientBuilder builder, Action<OptionsBuilder<MultiDcClusteringOptions>> configureOptions) =>
-        builder.ConfigureServices(services =>
-            AddStore(services, configureOptions).AddSingleton<IGatewayListProvider, MultiDcGatewayListProvider>());
+        builder.ConfigureServices(services => AddStore(services, configureOptions)
+            .AddSingleton<IGatewayListProvider, MultiDcGatewayListProvider>()
+            .TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<IClusterClientLifecycle>, GatewayWatch>()));
 
     private static IServiceCollection AddStore(IServiceCollection services, Action<OptionsBuilder<MultiDcClusteringOptions>> configure)
     {

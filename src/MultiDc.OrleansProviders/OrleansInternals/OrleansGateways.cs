@@ -16,6 +16,8 @@ internal static class OrleansGateways
     private static readonly NamedMember Update =
         Manager.Method("UpdateLiveGatewaysSnapshot", typeof(IEnumerable<SiloAddress>), typeof(TimeSpan));
 
+    private static readonly NamedMember Refresh = Manager.Method("RefreshGatewaySnapshot");
+
     /// <summary>The gateway that announces its shutdown with this call. Null for any other call.</summary>
     public static SiloAddress? FindStoppingGateway(IGrainCallContext call) =>
         call.InterfaceName == Observer.FullName && call.MethodName == StopSending.Name ? (SiloAddress?)call.Request.GetArgument(0) : null;
@@ -23,6 +25,9 @@ internal static class OrleansGateways
     /// <summary>Replaces the client's list until its next refresh. Connections to stopping gateways stay open.</summary>
     public static Task UseOnlyAsync(IServiceProvider services, Uri[] gateways) => (Task)Update.Invoke(
         services.GetRequiredService(Manager.Type), gateways.Select(static one => one.ToGatewayAddress()).ToList(), TimeSpan.Zero)!;
+
+    /// <summary>Does the client's periodic refresh now. It closes the connections to gateways that are no longer listed.</summary>
+    public static Task RefreshAsync(IServiceProvider services) => (Task)Refresh.Invoke(services.GetRequiredService(Manager.Type))!;
 
     /// <summary>True if a stopping silo has rejected the client's own message instead of delivering it.</summary>
     public static bool IsRejectedByStoppingSilo(Exception exception) => exception is OrleansMessageRejectionException

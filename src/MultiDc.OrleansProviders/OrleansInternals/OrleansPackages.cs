@@ -10,6 +10,7 @@ internal static class OrleansPackages
         OrleansRuntime.Core, OrleansRuntime.Package, PlacementFailures.Package, OrleansTransactions.Package, OrleansJournals.Package,
         OrleansStreaming.Package, OrleansStreaming.Channels, OrleansAdoNet.Package, OrleansReminders.Package, HostedAccess.Package,
         IncomingCalls.Core, IncomingCalls.Package, OrleansGateways.Core, OrleansRuntime.Abstractions, OrleansActivations.Package,
+        OrleansMembership.Core, OrleansMembership.Package,
     ];
 
     public static readonly OrleansCheck Check = new(All);

@@ -12,6 +12,10 @@ public sealed class GlobalGrainsTests(SmallSystem system, ITestOutputHelper outp
     public async Task Counters_in_memory_a_bank_and_journals_stay_right() =>
         RequireKept(await (await system.UseAsync(output)).DrillAsync("grains", "--brief"), faults: 3);
 
+    [Fact]
+    public async Task With_two_silos_per_cluster_all_grains_answer_again_after_one_is_killed_and_one_is_frozen() =>
+        RequireKept(await (await system.UseAsync(output)).DrillAsync("grains", "--brief", "--silos", "2"), faults: 5);
+
     internal static void RequireKept(JsonElement report, int faults) =>
         Assert.True(report.GetProperty("kept").GetBoolean() && report.GetProperty("faults").GetArrayLength() == faults, $"{report}");
 }

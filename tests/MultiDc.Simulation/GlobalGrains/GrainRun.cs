@@ -53,6 +53,7 @@ internal static class GrainRun
     private static Task DisturbAsync(GrainWorld world) => world.Plan switch
     {
         { Partition: { } partition } => new PartitionRun(world, partition).RunAsync(),
+        { Loss: { } loss } => new LossRun(world, loss).RunAsync(),
         { Rollout: { } rollout } =>
             Task.WhenAll(new GrainFaults(world).RunAsync(), new GrainOperator(world).RunAsync(new RolloutRun(world, rollout).RunAsync())),
         { FollowsCallers: true, IsCalm: true } => Task.CompletedTask,

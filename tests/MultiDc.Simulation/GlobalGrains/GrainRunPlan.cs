@@ -21,6 +21,9 @@ internal sealed record GrainRunPlan
     /// <summary>In earlier seeds, all silos have the same global types.</summary>
     private const ulong FirstSeedWithRollouts = 400_000;
 
+    /// <summary>In earlier seeds, no silo declares another one dead.</summary>
+    private const ulong FirstSeedWithEvictions = 500_000;
+
     /// <summary>The number of silos in each cluster.</summary>
     public required int[] Silos { get; init; }
 
@@ -49,6 +52,9 @@ internal sealed record GrainRunPlan
     /// <summary>If set, the run has this one long fault instead of random ones. See <see cref="PartitionRun"/>.</summary>
     public Partition? Partition { get; init; }
 
+    /// <summary>If set, the run has this one fault instead of random ones. See <see cref="LossRun"/>.</summary>
+    public Loss? Loss { get; init; }
+
     public bool HasCachedReads { get; init; }
 
     /// <summary>If true, some methods outlast the timeout of their call, but not that of a deactivation.</summary>
@@ -67,7 +73,7 @@ internal sealed record GrainRunPlan
     public Rollout? Rollout { get; init; }
 
     /// <summary>Without faults, the checks also demand that calls succeed and that no state is lost from memory.</summary>
-    public bool IsCalm => Faults is [] && Partition is null && Rollout is null;
+    public bool IsCalm => Faults is [] && Partition is null && Rollout is null && Loss is null;
 
     public TimeSpan Length => TimeSpan.FromSeconds(Faults is [] && Rollout is null ? 12 : 20) * (FollowsCallers && !IsCalm ? 2 : 1);
 
@@ -84,6 +90,11 @@ internal sealed record GrainRunPlan
         if (seed >= FirstSeedWithLaggingReplicas)
         {
             plan = plan with { ReplicaLag = TimeSpan.FromMilliseconds(random.PickOf(30, 300, 3_000, 60_000)) };
+        }
+
+        if (seed >= FirstSeedWithEvictions && seed % 7 == 0)
+        {
+            return plan.WithLoss(random.Pick(Enum.GetValues<Loss>()), random);
         }
 
         if (seed >= FirstSeedWithRollouts && random.OneIn(5))
@@ -129,7 +140,7 @@ internal sealed record GrainRunPlan
         + $"drains {HasDrains}, switches {HasSwitches}, migrations {HasMigrations}, latency {Latency.TotalMilliseconds} ms, "
         + $"monitoring clusters {MonitoringClusters}, partition {Partition}, replica lag {ReplicaLag.TotalMilliseconds} ms, "
         + $"cached reads {HasCachedReads}, following {FollowsCallers}, without loss {MovesWithoutLoss}, "
-        + $"steady reader {HasSteadyReader}, slow methods {HasSlowMethods}, rollout {Rollout}";
+        + $"steady reader {HasSteadyReader}, slow methods {HasSlowMethods}, rollout {Rollout}, loss {Loss}";
 
     private static GrainRunPlan DrawWithoutMonitoring(RunRandom random)
     {
@@ -160,6 +171,17 @@ internal sealed record GrainRunPlan
         HasDrains = HasDrains && !IsCalm,
         HasSwitches = HasSwitches && !IsCalm,
         HasCachedReads = HasCachedReads && !IsCalm,
+    };
+
+    private GrainRunPlan WithLoss(Loss loss, RunRandom random) => this with
+    {
+        Loss = loss,
+        Silos = [random.Next(2, 5), 1],
+        MonitoringClusters = 2,
+        Faults = [],
+        HasVersions = false,
+        HasDrains = false,
+        HasSwitches = false,
     };
 
     private GrainRunPlan WithPartition(Partition partition, RunRandom random)

@@ -30,6 +30,12 @@ internal sealed class ModelCluster(GrainWorld world, int number) : IClusterMembe
     /// <summary>What its next silos have for <see cref="ModelSilo.HasCopies"/>.</summary>
     public bool HasCopies { get; set; }
 
+    /// <summary>Says whether a probe of the first silo cannot reach the second. Calls to grains still arrive.</summary>
+    public Func<ModelSilo, ModelSilo, bool> IsCut { get; set; } = static (_, _) => false;
+
+    /// <summary>Gets each silo that the product declares dead.</summary>
+    public Action<ModelSilo> OnEviction { get; set; } = static silo => throw new NotSupportedException($"nothing may evict {silo}");
+
     public IReadOnlyList<ModelSilo> Members => members;
 
     public ClusterMembershipSnapshot CurrentSnapshot { get; private set; } = null!;
@@ -44,7 +50,12 @@ internal sealed class ModelCluster(GrainWorld world, int number) : IClusterMembe
 
     public ValueTask Refresh(MembershipVersion minimumVersion, CancellationToken cancellationToken) => ValueTask.CompletedTask;
 
-    public Task<bool> TryKill(SiloAddress siloAddress) => throw new NotSupportedException();
+    public Task<bool> TryKill(SiloAddress siloAddress)
+    {
+        var silo = world.Silos.Single(one => one.Address.Equals(siloAddress));
+        world.Events.After(4 * world.NextLatency(), () => OnEviction(silo));
+        return Task.FromResult(true);
+    }
 
     public void StartSilo(ushort version)
     {

@@ -45,6 +45,7 @@ internal static class SiloServices
             .AddSingleton<ILocalSiloDetails>(runtime).AddSingleton<ISiloStatusOracle>(runtime)
             .AddSingleton<IClusterDelivery>(runtime).AddSingleton<IGlobalGrainRules>(runtime)
             .AddSingleton<IRelayLinks>(links).AddSingleton<IRelayListener>(links).AddSingleton<IReadCodec, ModelCodec>()
+            .AddSingleton<INeighbors, ModelNeighbors>()
             .AddSingleton<MigrationProbe>(new MigrationProbe(static activation => ((ModelActivation)activation).IsMigrating))
             .AddSingleton<IGrainMemory, ModelMemory>().AddSingleton(new IdleTimeoutProbe(static _ => Timeout.InfiniteTimeSpan))
             .AddSingleton(new CacheScopeProbe(static (_, _) => CacheScope.AllCallers))
@@ -62,7 +63,7 @@ internal static class SiloServices
             .AddSingleton<ApplicationWatch>().AddSingleton<SiloUpkeep>().AddSingleton<SiloWarnings>().AddSingleton<LinkMonitor>()
             .AddSingleton<LocalSilo>().AddSingleton<GlobalActivations>().AddSingleton<OwnerHints>().AddSingleton<Claims>()
             .AddSingleton<ActivationGuard>().AddSingleton<CallRouter>().AddSingleton<CallReceiver>()
-            .AddSingleton<ReadCache>().AddSingleton<ReadPermits>().AddSingleton<GrainMover>()
+            .AddSingleton<ReadCache>().AddSingleton<ReadPermits>().AddSingleton<GrainMover>().AddSingleton<SiloEviction>()
             .BuildServiceProvider();
     }
 

@@ -7,8 +7,8 @@ namespace MultiDc.Trials.Drills.Applications;
 /// An application and the lines that control its load. They are plain words instead of <see cref="Order"/> records, because the program may
 /// come from the previous release.
 /// </summary>
-/// <param name="Program">The executable. Its arguments are CONFIGURATION APPLICATION CLUSTER ADDRESS:PORT EVENTS MODE.</param>
-/// <param name="Mode">The last argument.</param>
+/// <param name="Program">The executable. Its arguments are CONFIGURATION APPLICATION CLUSTER ADDRESS:PORT EVENTS MODE [GATEWAY].</param>
+/// <param name="Mode">The argument MODE.</param>
 /// <param name="Work">The line that starts the load, also after a restart. The names of all clusters are appended.</param>
 /// <param name="Progress">The line that asks for counts of successes, separated by spaces. The drill waits until each has grown.</param>
 /// <param name="BriefProgress">Replaces <paramref name="Progress"/> during the faults of a brief drill.</param>
@@ -16,9 +16,12 @@ internal sealed record ApplicationWorkload(string Program, string Mode, string W
 {
     /// <summary>True if the program expects a keyspace with the application's name. The drill creates it, and can split it.</summary>
     public bool HasOwnKeyspace { get; init; }
+
+    /// <summary>The number of silos in each cluster. Only the first one generates load. With several, each has a gateway.</summary>
+    public int Silos { get; init; } = 1;
 }
 
-/// <summary>Runs an Orleans application with a cluster of one process in each datacenter. A cluster has its datacenter's name.</summary>
+/// <summary>Runs an Orleans application with a cluster in each datacenter. A cluster has its datacenter's name.</summary>
 internal sealed class ApplicationClusters(ApplicationWorkload workload, DrillStage stage) : IDisposable
 {
     /// <summary>The initial number of shards in an application's own keyspace.</summary>
@@ -27,8 +30,8 @@ internal sealed class ApplicationClusters(ApplicationWorkload workload, DrillSta
     private const int Successes = 3;
     private static readonly TimeSpan WorkLength = TimeSpan.FromSeconds(5);
 
-    private readonly int[] ports = LoopbackPorts.Find(stage.System.Silos.Count);
-    private readonly Dictionary<string, DrillProcess> running = [];
+    private readonly int[] ports = LoopbackPorts.Find(2 * workload.Silos * stage.System.Silos.Count);
+    private readonly Dictionary<(string Cluster, int Number), DrillProcess> running = [];
     private readonly List<string> eventFiles = [];
 
     public string Application { get; } = $"drill-{Guid.NewGuid():N}"[..14];
@@ -42,7 +45,10 @@ internal sealed class ApplicationClusters(ApplicationWorkload workload, DrillSta
 
     private string Folder => Path.Combine(stage.System.Folder, Application);
 
-    public DrillProcess this[string name] => running[name];
+    public int SilosPerCluster => workload.Silos;
+
+    /// <summary>A silo of a cluster. The first one generates the load.</summary>
+    public DrillProcess this[string name, int number = 0] => running[(name, number)];
 
     public async Task StartAllAsync()
     {
@@ -66,19 +72,35 @@ internal sealed class ApplicationClusters(ApplicationWorkload workload, DrillSta
         await Task.WhenAll(Names.Select(StartAsync));
     }
 
-    public Task StartAsync(string name)
+    public async Task StartAsync(string name)
     {
-        var configuration = stage.System.ConfigurationOf(name);
-        var address = JsonNode.Parse(File.ReadAllText(configuration))!["Silo"]!["Address"];
-        var endpoint = $"{address}:{ports[Array.IndexOf(Names, name)]}";
-        eventFiles.Add(Path.Combine(Directory.CreateDirectory(Folder).FullName, $"{name}-{eventFiles.Count}"));
-        running[name] = DrillProcess.StartOther(
-            stage.System, name, workload.Program, configuration, Application, name, endpoint, eventFiles[^1], workload.Mode);
-        return running[name].SendAsync($"{workload.Work} {string.Join(' ', Names)}", stage.Stop);
+        await Task.WhenAll(Enumerable.Range(0, workload.Silos).Select(number => StartSiloAsync(name, number)));
+        await this[name].SendAsync($"{workload.Work} {string.Join(' ', Names)}", stage.Stop);
     }
 
-    public Task<string[]> SendAllAsync(string line, string? except = null) =>
-        Task.WhenAll(running.Where(cluster => cluster.Key != except).Select(cluster => cluster.Value.SendAsync(line, stage.Stop)));
+    public Task StartSiloAsync(string name, int number)
+    {
+        var index = 2 * ((Array.IndexOf(Names, name) * workload.Silos) + number);
+        if (workload.Silos == 1)
+        {
+            running[(name, number)] = Start(name, ports[index], [workload.Mode]);
+            return Task.CompletedTask;
+        }
+
+        running[(name, number)] = Start(name, ports[index], [workload.Mode, $"{ports[index + 1]}"]);
+        return this[name, number].SendAsync("idle", stage.Stop);
+    }
+
+    /// <summary>Starts an Orleans client of a cluster with several silos. The caller ends it.</summary>
+    public DrillProcess StartClient(string name) => Start(name, port: 0, [workload.Mode, "client"]);
+
+    /// <summary>Sends a line to the first silo of each cluster.</summary>
+    public Task<string[]> SendAllAsync(string line, string? except = null) => Task.WhenAll(
+        running.Where(silo => silo.Key.Number == 0 && silo.Key.Cluster != except).Select(silo => silo.Value.SendAsync(line, stage.Stop)));
+
+    /// <summary>Sends a signal, such as <c>-STOP</c>, to some silos of a cluster.</summary>
+    public Task SignalAsync(string name, IEnumerable<int> numbers, string signal) =>
+        stage.DoAsync("exec", name, "bash", "-c", $"kill {signal} {string.Join(' ', numbers.Select(number => this[name, number].Id))}");
 
     /// <summary>Waits until the load makes progress in all clusters, except for one that has a fault.</summary>
     public async Task LetWorkAsync(string? except = null)
@@ -93,11 +115,31 @@ internal sealed class ApplicationClusters(ApplicationWorkload workload, DrillSta
 
     public void Kill(string name)
     {
-        running[name].Dispose();
-        running.Remove(name);
+        for (var number = 0; number < workload.Silos; number++)
+        {
+            KillSilo(name, number);
+        }
     }
 
-    public void KillAll() => running.Keys.ToList().ForEach(Kill);
+    public void KillSilo(string name, int number)
+    {
+        if (running.Remove((name, number), out var silo))
+        {
+            silo.Dispose();
+        }
+    }
+
+    public void KillAll() => Array.ForEach(Names, Kill);
 
     public void Dispose() => KillAll();
+
+    private DrillProcess Start(string name, int port, string[] lastArguments)
+    {
+        var configuration = stage.System.ConfigurationOf(name);
+        var address = JsonNode.Parse(File.ReadAllText(configuration))!["Silo"]!["Address"];
+        eventFiles.Add(Path.Combine(Directory.CreateDirectory(Folder).FullName, $"{name}-{eventFiles.Count}"));
+        return DrillProcess.StartOther(
+            stage.System, name,
+            [workload.Program, configuration, Application, name, $"{address}:{port}", eventFiles[^1], .. lastArguments]);
+    }
 }

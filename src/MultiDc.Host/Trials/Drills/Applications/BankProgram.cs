@@ -10,6 +10,9 @@ internal static class BankProgram
         Description = "The application. Default: multidc-bank, as built from tests/MultiDc.Bank.", HelpName = "file",
     };
 
+    public static Option<int> CreateSilosOption() => CommandLine.NumberOption.Number(
+        "--silos", "The application's silos in each cluster. With several, each round also kills one silo and freezes one.", 1, 1, 16);
+
     public static string Find(string? chosen, DrillStage stage)
     {
         var file = chosen ?? stage.System.InClone("tests/MultiDc.Bank/bin/Release/net11.0/multidc-bank");

@@ -7,10 +7,15 @@ internal enum ClusterFaultKind
     Partition,
     Drain,
     Split,
+    SiloLoss,
 }
 
 /// <summary>A fault of a cluster, between two timestamps.</summary>
-internal sealed record ClusterFault(string What, string Cluster, long From, long To);
+internal sealed record ClusterFault(string What, string Cluster, long From, long To)
+{
+    /// <summary>After the loss of one silo: the time until all grains of a <see cref="GrainSurvey"/> had answered.</summary>
+    public TimeSpan? AllAnswered { get; init; }
+}
 
 /// <summary>The fault schedule for an application's clusters. A fault lasts until the other clusters make progress again.</summary>
 internal sealed class ClusterFaults(ApplicationClusters clusters, DrillStage stage)
@@ -25,8 +30,15 @@ internal sealed class ClusterFaults(ApplicationClusters clusters, DrillStage sta
     /// <summary>Runs when the other clusters make progress again. The fault lasts until it has finished.</summary>
     public Func<ClusterFaultKind, Task> Prolong { get; init; } = static _ => Task.CompletedTask;
 
-    /// <summary>Each round has a kill, a pause, a partition and a drain. The clusters take turns as the victim.</summary>
-    public Task PlayAsync(int rounds) => PlayAsync(rounds, [KillAsync, PauseAsync, CutOffAsync, DrainAsync]);
+    /// <summary>
+    /// Each round has a kill, a pause, a partition and a drain. With several silos per cluster, it begins by killing one silo and freezing
+    /// another. The clusters take turns as the victim.
+    /// </summary>
+    public Task PlayAsync(int rounds)
+    {
+        Func<string, Task>[] ofSilos = clusters.SilosPerCluster > 1 ? [KillSiloAsync, FreezeSiloAsync] : [];
+        return PlayAsync(rounds, [.. ofSilos, KillAsync, PauseAsync, CutOffAsync, DrainAsync]);
+    }
 
     public Task PlayKillsAsync(int rounds) => PlayAsync(rounds, [KillAsync]);
 
@@ -107,7 +119,35 @@ internal sealed class ClusterFaults(ApplicationClusters clusters, DrillStage sta
             ClusterFaultKind.Pause, $"SIGSTOP of cluster {name} beyond its lease", name,
             () => SignalAsync("-STOP"), () => SignalAsync("-CONT"));
 
-        Task SignalAsync(string signal) => stage.DoAsync("exec", name, "bash", "-c", $"kill {signal} {clusters[name].Id}");
+        Task SignalAsync(string signal) => clusters.SignalAsync(name, Enumerable.Range(0, clusters.SilosPerCluster), signal);
+    }
+
+    private Task KillSiloAsync(string name) => LoseSiloAsync($"kill -9 of one silo of {name}", name, "-KILL");
+
+    private Task FreezeSiloAsync(string name) => LoseSiloAsync($"SIGSTOP of one silo of {name}", name, "-STOP");
+
+    private async Task LoseSiloAsync(string what, string name, string signal)
+    {
+        var victim = clusters.SilosPerCluster - 1;
+        using var survey = new GrainSurvey(clusters, stage, name, $"{caused.Count}");
+        await survey.ActivateAsync(clusters[name, victim]);
+        var allAnswered = TimeSpan.Zero;
+        await CauseAsync(ClusterFaultKind.SiloLoss, what, name, MakeAsync, ReplaceAsync);
+        caused[^1] = caused[^1] with { AllAnswered = allAnswered };
+
+        async Task MakeAsync()
+        {
+            var from = stage.Time.GetTimestamp();
+            await clusters.SignalAsync(name, [victim], signal);
+            await survey.WaitForAllAsync();
+            allAnswered = stage.Time.GetElapsedTime(from);
+        }
+
+        Task ReplaceAsync()
+        {
+            clusters.KillSilo(name, victim);
+            return clusters.StartSiloAsync(name, victim);
+        }
     }
 
     private Task CutOffAsync(string name)

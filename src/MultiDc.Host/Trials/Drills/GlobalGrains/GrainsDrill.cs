@@ -5,7 +5,7 @@ using static MultiDc.CommandLine.NumberOption;
 namespace MultiDc.Trials.Drills.GlobalGrains;
 
 /// <summary>The options of <c>multidc drill grains</c>.</summary>
-internal sealed record GrainsOptions(int Rounds, bool IsGlobal, bool Switches, string? Program);
+internal sealed record GrainsOptions(int Rounds, int Silos, bool IsGlobal, bool Switches, string? Program);
 
 /// <summary>An application with a cluster in each datacenter. Its counters answer from memory, and its bank uses transactions.</summary>
 internal sealed class GrainsDrill() : Drill<GrainsOptions>(
@@ -13,7 +13,8 @@ internal sealed class GrainsDrill() : Drill<GrainsOptions>(
 {
     private const int PlainReads = 20;
 
-    private readonly Option<int> rounds = Number("--rounds", "How many times to inject each of the four faults.", 1, 0, 1_000);
+    private readonly Option<int> rounds = Number("--rounds", "How many times to inject each fault.", 1, 0, 1_000);
+    private readonly Option<int> silos = BankProgram.CreateSilosOption();
     private readonly Option<bool> off =
         new("--without-global-grains")
         {
@@ -25,10 +26,10 @@ internal sealed class GrainsDrill() : Drill<GrainsOptions>(
     };
     private readonly Option<FileInfo?> program = BankProgram.CreateOption();
 
-    protected override IEnumerable<Option> Options => [rounds, off, switches, program, Brief];
+    protected override IEnumerable<Option> Options => [rounds, silos, off, switches, program, Brief];
 
-    protected override GrainsOptions Read(ParseResult parsed) =>
-        new(parsed.GetValue(rounds), !parsed.GetValue(off), parsed.GetValue(switches), parsed.GetValue(program)?.FullName);
+    protected override GrainsOptions Read(ParseResult parsed) => new(
+        parsed.GetValue(rounds), parsed.GetValue(silos), !parsed.GetValue(off), parsed.GetValue(switches), parsed.GetValue(program)?.FullName);
 
     protected override async Task<DrillReport> PlayAsync(GrainsOptions options, DrillStage stage)
     {
@@ -37,7 +38,10 @@ internal sealed class GrainsDrill() : Drill<GrainsOptions>(
 
         // Transactions that a fault has met hold their locks until Orleans' timeouts, so a brief drill waits only for reads.
         var bank = new ApplicationWorkload(
-            file, options.IsGlobal ? "global" : "plain", $"work {name}", "successes", BriefProgress: "reads");
+            file, options.IsGlobal ? "global" : "plain", $"work {name}", "successes", BriefProgress: "reads")
+        {
+            Silos = options.Silos,
+        };
         using var clusters = new ApplicationClusters(bank, stage);
         var faults = new ClusterFaults(clusters, stage);
         ClusterFault? switchedOff = null;

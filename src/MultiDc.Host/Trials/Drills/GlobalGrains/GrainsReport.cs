@@ -35,7 +35,7 @@ internal sealed class GrainsReport(GrainHistory history, IReadOnlyList<ClusterFa
 
     protected override IEnumerable<string> Describe() =>
     [
-        .. faults.Select(fault => $"fault        {fault.What}: its counter took no write for {Seconds(PauseOf(fault))}"),
+        .. faults.Select(fault => $"fault        {fault.What}: {DescribePause(fault)}"),
         $"answered     {string.Join(", ", Kinds.Select(kind => $"{history.Answered(kind).Count():n0} {kind}s"))}",
         $"cached       {CachedReads:n0} reads of prices with {CacheHits:n0} cache hits, {faults.Sum(HitsDuring):n0} of them during faults",
         $"failed       {Failures:n0} calls were refused or aborted, or have no known outcome",
@@ -46,12 +46,21 @@ internal sealed class GrainsReport(GrainHistory history, IReadOnlyList<ClusterFa
         Drill = "grains",
         Kept = IsKept,
         Problems = problems,
-        Faults = faults.Select(fault => new { fault.What, PauseSeconds = Rounded(PauseOf(fault)), CacheHits = HitsDuring(fault) }),
+        Faults = faults.Select(fault => new
+        {
+            fault.What,
+            PauseSeconds = Rounded(fault.AllAnswered ?? PauseOf(fault)),
+            CacheHits = HitsDuring(fault),
+        }),
         Answered = Kinds.Select(kind => new { Kind = kind, Calls = history.Answered(kind).Count() }),
         Failures,
         CachedReads,
         CacheHits,
     };
+
+    private string DescribePause(ClusterFault fault) => fault.AllAnswered is { } time
+        ? $"all grains answered after {Seconds(time)}"
+        : $"its counter took no write for {Seconds(PauseOf(fault))}";
 
     private int HitsDuring(ClusterFault fault) =>
         history.Answered(GrainHistory.Hit).Count(hit => hit.End > fault.From && hit.End < fault.To);

@@ -5,7 +5,7 @@ using static MultiDc.CommandLine.NumberOption;
 namespace MultiDc.Trials.Drills.Streams;
 
 /// <summary>The options of <c>multidc drill streams</c>.</summary>
-internal sealed record StreamsOptions(int Rounds, int WaitingStreams, bool OnlyKills, bool ChecksTokens, string? Program);
+internal sealed record StreamsOptions(int Rounds, int Silos, int WaitingStreams, bool OnlyKills, bool ChecksTokens, string? Program);
 
 /// <summary>An application with a cluster in each datacenter. All clusters publish to the same streams.</summary>
 internal sealed class StreamsDrill() : Drill<StreamsOptions>(
@@ -13,7 +13,9 @@ internal sealed class StreamsDrill() : Drill<StreamsOptions>(
     "Kill, pause, partition and drain the clusters of an application with streams, split its keyspace, and check every event.")
 {
     private readonly Option<int> rounds =
-        Number("--rounds", "How many times to inject each of the four faults before the split.", 1, 1, 100);
+        Number("--rounds", "How many times to inject each fault before the split.", 1, 1, 100);
+
+    private readonly Option<int> silos = BankProgram.CreateSilosOption();
 
     private readonly Option<int> waiting = Number(
         "--waiting-streams", "How many additional streams have an undelivered event, and no producer, at the first kill.", 0, 0, 100_000);
@@ -30,10 +32,10 @@ internal sealed class StreamsDrill() : Drill<StreamsOptions>(
 
     private readonly Option<FileInfo?> program = BankProgram.CreateOption();
 
-    protected override IEnumerable<Option> Options => [rounds, waiting, onlyKill, off, program, Brief];
+    protected override IEnumerable<Option> Options => [rounds, silos, waiting, onlyKill, off, program, Brief];
 
     protected override StreamsOptions Read(ParseResult parsed) => new(
-        parsed.GetValue(rounds), parsed.GetValue(waiting), parsed.GetValue(onlyKill), !parsed.GetValue(off),
+        parsed.GetValue(rounds), parsed.GetValue(silos), parsed.GetValue(waiting), parsed.GetValue(onlyKill), !parsed.GetValue(off),
         parsed.GetValue(program)?.FullName);
 
     protected override async Task<DrillReport> PlayAsync(StreamsOptions options, DrillStage stage)
@@ -45,6 +47,7 @@ internal sealed class StreamsDrill() : Drill<StreamsOptions>(
         var workload = new ApplicationWorkload(BankProgram.Find(options.Program, stage), mode, work, "successes", "successes")
         {
             HasOwnKeyspace = true,
+            Silos = options.Silos,
         };
         using var clusters = new ApplicationClusters(workload, stage);
         return await new StreamsRun(options, clusters, stage).PlayAsync();

@@ -1,0 +1,38 @@
+namespace MultiDc.OrleansProviders.GlobalGrains.Core;
+
+/// <summary>
+/// Decides when a silo declares another silo of its cluster dead, without waiting for Orleans' own probes. That ends the other process, so
+/// it takes two independent findings: the silo's lease has ended, and it does not answer. The safety of global grains never depends on it.
+/// </summary>
+/// <param name="LeaseTime">The lease time of the silo that decides.</param>
+internal readonly record struct EvictionRules(TimeSpan LeaseTime)
+{
+    public static readonly TimeSpan ProbePeriod = TimeSpan.FromMilliseconds(250);
+
+    private static readonly TimeSpan ProbingTime = TimeSpan.FromSeconds(1.5);
+
+    /// <summary>The silence that an expired lease stands for, unless a message disproves it.</summary>
+    public TimeSpan InitialSilence => LeaseTime;
+
+    /// <summary>Silence grows by one period for each probe, so a pause of this process cannot cause an eviction.</summary>
+    /// <param name="silence">The silence before the probe.</param>
+    /// <param name="sinceLastMessage">Null if there is no connection.</param>
+    public static TimeSpan AfterProbe(TimeSpan silence, TimeSpan? sinceLastMessage)
+    {
+        var counted = silence + ProbePeriod;
+        return sinceLastMessage is { } measured && measured < counted ? measured : counted;
+    }
+
+    /// <param name="silence">The silence of a silo that has no lease.</param>
+    /// <param name="ownLeaseAge">For how long the deciding silo has held its lease.</param>
+    public bool MustEvict(TimeSpan silence, TimeSpan ownLeaseAge)
+    {
+        // After an outage of the store, the other silos need time to get their leases too.
+        if (ownLeaseAge < 2 * LeaseTime)
+        {
+            return false;
+        }
+
+        return silence >= LeaseTime + ProbingTime;
+    }
+}
