@@ -3,9 +3,11 @@ namespace MultiDc.Bank;
 /// <summary>Carries out "reach HOME SET...", which ends when each counter of these sets has answered.</summary>
 internal sealed class Survey(IGrainFactory grains)
 {
-    private const int CountersOfSet = 24;
-    private const int MaxAttempts = 360;
-    private static readonly TimeSpan AttemptPeriod = TimeSpan.FromMilliseconds(500);
+    private const int CountersOfSet = 16;
+    private const int MaxAttempts = 100;
+    private const int QuickAttempts = 30;
+    private static readonly TimeSpan QuickPeriod = TimeSpan.FromMilliseconds(400);
+    private static readonly TimeSpan SlowPeriod = TimeSpan.FromSeconds(3);
 
     /// <summary>Returns how many of the counters run in this process.</summary>
     public async Task<int> ReachAsync(string home, string[] sets)
@@ -23,7 +25,7 @@ internal sealed class Survey(IGrainFactory grains)
         for (var attempt = 0; attempt < MaxAttempts && !answer.Task.IsCompleted; attempt++)
         {
             _ = CallAsync();
-            await Task.WhenAny(answer.Task, Task.Delay(AttemptPeriod));
+            await Task.WhenAny(answer.Task, Task.Delay(attempt < QuickAttempts ? QuickPeriod : SlowPeriod));
         }
 
         return answer.Task.IsCompleted ? await answer.Task : throw new TimeoutException($"counter {key} does not answer", failure);

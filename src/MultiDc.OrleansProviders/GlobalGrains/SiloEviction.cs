@@ -28,6 +28,7 @@ internal sealed partial class SiloEviction(
         {
             var nextView = watch.Refreshed;
             var suspects = neighbors.AllowsEviction ? FindSuspects(lease.Record, watch.View) : [];
+            var probedAt = silo.Time.GetTimestamp();
             foreach (var suspect in suspects)
             {
                 neighbors.Probe(suspect);
@@ -35,9 +36,10 @@ internal sealed partial class SiloEviction(
 
             var pause = suspects is [] ? nextView.WaitAsync(ended) : Task.Delay(EvictionRules.ProbePeriod, silo.Time, ended);
             await pause.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var waited = silo.Time.GetElapsedTime(probedAt);
             foreach (var suspect in suspects)
             {
-                silences[suspect] = EvictionRules.AfterProbe(silences[suspect], neighbors.SinceLastMessageOf(suspect));
+                silences[suspect] = rules.AfterProbe(silences[suspect], waited, neighbors.SinceLastMessageOf(suspect));
                 if (rules.MustEvict(silences[suspect], silo.Time.GetElapsedTime(beganAt)))
                 {
                     await EvictAsync(suspect, lease, ended);

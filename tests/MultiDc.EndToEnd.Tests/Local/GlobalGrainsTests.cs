@@ -14,7 +14,7 @@ public sealed class GlobalGrainsTests(SmallSystem system, ITestOutputHelper outp
 
     [Fact]
     public async Task With_two_silos_per_cluster_all_grains_answer_again_after_one_is_killed_and_one_is_frozen() =>
-        RequireKept(await (await system.UseAsync(output)).DrillAsync("grains", "--brief", "--silos", "2"), faults: 5);
+        RequireKept(await (await system.UseAsync(output)).DrillAsync("grains", "--brief", "--silos", "2", "--only-silos"), faults: 2);
 
     internal static void RequireKept(JsonElement report, int faults) =>
         Assert.True(report.GetProperty("kept").GetBoolean() && report.GetProperty("faults").GetArrayLength() == faults, $"{report}");
@@ -32,5 +32,6 @@ public sealed class GlobalGrainsWanTests(ITestOutputHelper output)
         var plain = await local.DrillAsync("grains", "--without-global-grains");
         Assert.Contains("not linearizable", $"{plain.GetProperty("problems")}");
         GlobalGrainsTests.RequireKept(await local.DrillAsync("grains", "--rounds", "3", "--switch"), faults: 13);
+        GlobalGrainsTests.RequireKept(await local.DrillAsync("grains", "--brief", "--silos", "2"), faults: 6);
     }
 }

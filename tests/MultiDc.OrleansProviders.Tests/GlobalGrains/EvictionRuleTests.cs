@@ -16,13 +16,16 @@ public sealed class EvictionRuleTests
         Assert.Equal(TimeSpan.FromSeconds(1.5), TimeUntilEviction(Rules.InitialSilence, sinceLastMessage: null));
 
     [Fact]
-    public void A_pause_of_the_deciding_silo_counts_as_one_probe() =>
-        Assert.Equal(TimeSpan.FromSeconds(1.5), TimeUntilEviction(Rules.InitialSilence, sinceLastMessage: Long));
+    public void A_pause_of_the_deciding_silo_starts_the_probing_again()
+    {
+        var silence = Rules.AfterProbe(silence: Long, waited: TimeSpan.FromSeconds(1), sinceLastMessage: Long);
+        Assert.Equal(TimeSpan.FromSeconds(1.5), TimeUntilEviction(silence, sinceLastMessage: Long));
+    }
 
     [Fact]
     public void A_silo_that_has_answered_without_a_lease_may_be_silent_for_as_long_as_any_other()
     {
-        var silence = EvictionRules.AfterProbe(Rules.InitialSilence, sinceLastMessage: TimeSpan.Zero);
+        var silence = Rules.AfterProbe(Rules.InitialSilence, EvictionRules.ProbePeriod, sinceLastMessage: TimeSpan.Zero);
         Assert.Equal(TimeSpan.FromSeconds(6.5), TimeUntilEviction(silence, sinceLastMessage: null));
     }
 
@@ -48,7 +51,7 @@ public sealed class EvictionRuleTests
         var time = TimeSpan.Zero;
         while (!Rules.MustEvict(silence, ownLeaseAge: Long) && time < Long)
         {
-            silence = EvictionRules.AfterProbe(silence, sinceLastMessage);
+            silence = Rules.AfterProbe(silence, EvictionRules.ProbePeriod, sinceLastMessage);
             time += EvictionRules.ProbePeriod;
         }
 

@@ -14,12 +14,20 @@ internal readonly record struct EvictionRules(TimeSpan LeaseTime)
     /// <summary>The silence that an expired lease stands for, unless a message disproves it.</summary>
     public TimeSpan InitialSilence => LeaseTime;
 
-    /// <summary>Silence grows by one period for each probe, so a pause of this process cannot cause an eviction.</summary>
+    /// <summary>Silence grows by one period for each probe that was not answered.</summary>
     /// <param name="silence">The silence before the probe.</param>
+    /// <param name="waited">How long the wait for one period has really taken.</param>
     /// <param name="sinceLastMessage">Null if there is no connection.</param>
-    public static TimeSpan AfterProbe(TimeSpan silence, TimeSpan? sinceLastMessage)
+    public TimeSpan AfterProbe(TimeSpan silence, TimeSpan waited, TimeSpan? sinceLastMessage)
     {
         var counted = silence + ProbePeriod;
+
+        // A silo that is overloaded itself must not judge, or overload would end one silo after another. The probing starts again.
+        if (waited > 2 * ProbePeriod && counted > InitialSilence)
+        {
+            counted = InitialSilence;
+        }
+
         return sinceLastMessage is { } measured && measured < counted ? measured : counted;
     }
 

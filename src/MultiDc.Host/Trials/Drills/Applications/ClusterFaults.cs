@@ -40,6 +40,8 @@ internal sealed class ClusterFaults(ApplicationClusters clusters, DrillStage sta
         return PlayAsync(rounds, [.. ofSilos, KillAsync, PauseAsync, CutOffAsync, DrainAsync]);
     }
 
+    public Task PlaySiloLossesAsync(int rounds) => PlayAsync(rounds, [KillSiloAsync, FreezeSiloAsync]);
+
     public Task PlayKillsAsync(int rounds) => PlayAsync(rounds, [KillAsync]);
 
     /// <summary>Doubles the shards of the application's own keyspace.</summary>

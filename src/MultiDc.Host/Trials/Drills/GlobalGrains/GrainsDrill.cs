@@ -1,11 +1,12 @@
 using System.CommandLine;
+using MultiDc.CommandLine;
 using MultiDc.Trials.Drills.Applications;
 using static MultiDc.CommandLine.NumberOption;
 
 namespace MultiDc.Trials.Drills.GlobalGrains;
 
 /// <summary>The options of <c>multidc drill grains</c>.</summary>
-internal sealed record GrainsOptions(int Rounds, int Silos, bool IsGlobal, bool Switches, string? Program);
+internal sealed record GrainsOptions(int Rounds, int Silos, bool OnlySilos, bool IsGlobal, bool Switches, string? Program);
 
 /// <summary>An application with a cluster in each datacenter. Its counters answer from memory, and its bank uses transactions.</summary>
 internal sealed class GrainsDrill() : Drill<GrainsOptions>(
@@ -15,6 +16,10 @@ internal sealed class GrainsDrill() : Drill<GrainsOptions>(
 
     private readonly Option<int> rounds = Number("--rounds", "How many times to inject each fault.", 1, 0, 1_000);
     private readonly Option<int> silos = BankProgram.CreateSilosOption();
+    private readonly Option<bool> onlySilos = new("--only-silos")
+    {
+        Description = "Only kill and freeze single silos, under a light load, to measure their failover. It needs --silos.",
+    };
     private readonly Option<bool> off =
         new("--without-global-grains")
         {
@@ -26,14 +31,30 @@ internal sealed class GrainsDrill() : Drill<GrainsOptions>(
     };
     private readonly Option<FileInfo?> program = BankProgram.CreateOption();
 
-    protected override IEnumerable<Option> Options => [rounds, silos, off, switches, program, Brief];
+    protected override IEnumerable<Option> Options => [rounds, silos, onlySilos, off, switches, program, Brief];
 
-    protected override GrainsOptions Read(ParseResult parsed) => new(
-        parsed.GetValue(rounds), parsed.GetValue(silos), !parsed.GetValue(off), parsed.GetValue(switches), parsed.GetValue(program)?.FullName);
+    protected override GrainsOptions Read(ParseResult parsed)
+    {
+        var options = new GrainsOptions(
+            parsed.GetValue(rounds), parsed.GetValue(silos), parsed.GetValue(onlySilos), !parsed.GetValue(off), parsed.GetValue(switches),
+            parsed.GetValue(program)?.FullName);
+        if (options is { OnlySilos: true } and ({ Silos: 1 } or { IsGlobal: false } or { Switches: true }))
+        {
+            throw new CommandException(
+                ExitCode.WrongUsage, "--only-silos needs --silos 2 or more, and does not go with --switch or --without-global-grains");
+        }
+
+        return options;
+    }
 
     protected override async Task<DrillReport> PlayAsync(GrainsOptions options, DrillStage stage)
     {
         var file = BankProgram.Find(options.Program, stage);
+        if (options.OnlySilos)
+        {
+            return await LoseSilosAsync(file, options, stage);
+        }
+
         var name = options.IsGlobal ? "bank-with-prices" : "bank";
 
         // Transactions that a fault has met hold their locks until Orleans' timeouts, so a brief drill waits only for reads.
@@ -65,5 +86,16 @@ internal sealed class GrainsDrill() : Drill<GrainsOptions>(
         clusters.KillAll();
         var history = GrainHistory.Read(clusters.EventFiles);
         return new GrainsReport(switchedOff is null ? history : history.WithoutPriceReads(switchedOff.From, switchedOff.To), faults.Caused);
+    }
+
+    private static async Task<DrillReport> LoseSilosAsync(string file, GrainsOptions options, DrillStage stage)
+    {
+        using var clusters = new ApplicationClusters(
+            new(file, "global", "pace light", "successes", "successes") { Silos = options.Silos }, stage);
+        var faults = new ClusterFaults(clusters, stage);
+        await clusters.StartAllAsync();
+        await faults.PlaySiloLossesAsync(options.Rounds);
+        clusters.KillAll();
+        return new GrainsReport(GrainHistory.Read(clusters.EventFiles), faults.Caused) { Kinds = ["get", "increment"] };
     }
 }

@@ -6,9 +6,10 @@ namespace MultiDc.Trials.Drills.GlobalGrains;
 /// <summary>The result of <c>multidc drill grains</c>.</summary>
 internal sealed class GrainsReport(GrainHistory history, IReadOnlyList<ClusterFault> faults) : DrillReport
 {
-    private static readonly string[] Kinds = ["get", "increment", "transfer", "audit", "append", "list"];
-
     private readonly string[] problems = [.. history.FindProblems()];
+
+    /// <summary>The kinds of calls that the load makes.</summary>
+    public string[] Kinds { get; init; } = ["get", "increment", "transfer", "audit", "append", "list"];
 
     protected override string? Weakness
     {
