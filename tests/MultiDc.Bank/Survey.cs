@@ -4,42 +4,49 @@ namespace MultiDc.Bank;
 internal sealed class Survey(IGrainFactory grains)
 {
     private const int CountersOfSet = 16;
-    private const int MaxAttempts = 100;
-    private const int QuickAttempts = 30;
-    private static readonly TimeSpan QuickPeriod = TimeSpan.FromMilliseconds(400);
-    private static readonly TimeSpan SlowPeriod = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan AttemptPeriod = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+
+    private volatile Exception? lastFailure;
 
     /// <summary>Returns how many of the counters run in this process.</summary>
     public async Task<int> ReachAsync(string home, string[] sets)
     {
-        var keys = sets.SelectMany(set => Enumerable.Range(0, CountersOfSet).Select(number => $"{home}/{set}-{number}"));
-        var processes = await Task.WhenAll(keys.Select(FindProcessAsync));
+        var answers = sets.SelectMany(set => Enumerable.Range(0, CountersOfSet).Select(number => $"{home}/{set}-{number}"))
+            .ToDictionary(static key => key, static _ => new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously));
+        using var patience = new CancellationTokenSource(Patience);
+        while (answers.Where(static one => !one.Value.Task.IsCompleted).ToArray() is [var first, ..] missing)
+        {
+            var all = Task.WhenAll(missing.Select(one => CallAsync(one.Key, one.Value)));
+            await Task.WhenAny(all, Task.Delay(AttemptPeriod));
+
+            // Only one counter is retried until it answers, because the failures of all would overload a small machine.
+            // A call to a lost silo hangs, so attempts overlap, like the requests of different users.
+            while (!first.Value.Task.IsCompleted)
+            {
+                if (patience.IsCancellationRequested)
+                {
+                    throw new TimeoutException($"counter {first.Key} does not answer", lastFailure);
+                }
+
+                _ = CallAsync(first.Key, first.Value);
+                await Task.WhenAny(first.Value.Task, Task.Delay(AttemptPeriod));
+            }
+        }
+
+        var processes = await Task.WhenAll(answers.Values.Select(static answer => answer.Task));
         return processes.Count(static process => process == Environment.ProcessId);
     }
 
-    // A call to a lost silo hangs, so attempts overlap, like the requests of different users.
-    private async Task<int> FindProcessAsync(string key)
+    private async Task CallAsync(string key, TaskCompletionSource<int> answer)
     {
-        var answer = new TaskCompletionSource<int>();
-        Exception? failure = null;
-        for (var attempt = 0; attempt < MaxAttempts && !answer.Task.IsCompleted; attempt++)
+        try
         {
-            _ = CallAsync();
-            await Task.WhenAny(answer.Task, Task.Delay(attempt < QuickAttempts ? QuickPeriod : SlowPeriod));
+            answer.TrySetResult(await grains.GetGrain<ICounterGrain>(key).GetProcessAsync());
         }
-
-        return answer.Task.IsCompleted ? await answer.Task : throw new TimeoutException($"counter {key} does not answer", failure);
-
-        async Task CallAsync()
+        catch (Exception exception)
         {
-            try
-            {
-                answer.TrySetResult(await grains.GetGrain<ICounterGrain>(key).GetProcessAsync());
-            }
-            catch (Exception exception)
-            {
-                failure = exception;
-            }
+            lastFailure = exception;
         }
     }
 }
