@@ -62,7 +62,8 @@ return 0;
 async Task<string> AnswerAsync(string[] order) => order switch
 {
     ["idle", ..] => "",
-    ["reach", var home, .. var sets] => $"{await new Survey(host.Services.GetRequiredService<IGrainFactory>()).ReachAsync(home, sets)}",
+    ["host", var home, var set] => $"{await new Survey(host.Services).HostAsync(home, set)}",
+    ["reach", var home, .. var sets] => $"{await new Survey(host.Services).ReachAsync(home, sets)}",
     _ => await obey(order),
 };
 

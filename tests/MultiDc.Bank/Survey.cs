@@ -1,13 +1,24 @@
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Runtime.Placement;
+
 namespace MultiDc.Bank;
 
-/// <summary>Carries out "reach HOME SET...", which ends when each counter of these sets has answered.</summary>
-internal sealed class Survey(IGrainFactory grains)
+/// <summary>Carries out "host HOME SET" and "reach HOME SET...", which end when each counter of these sets has answered.</summary>
+internal sealed class Survey(IServiceProvider services)
 {
     private const int CountersOfSet = 16;
     private static readonly TimeSpan AttemptPeriod = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
 
+    private readonly IGrainFactory grains = services.GetRequiredService<IGrainFactory>();
     private volatile Exception? lastFailure;
+
+    /// <summary>Activates new counters in this silo.</summary>
+    public async Task<int> HostAsync(string home, string set)
+    {
+        RequestContext.Set(IPlacementDirector.PlacementHintKey, services.GetRequiredService<ILocalSiloDetails>().SiloAddress);
+        return await ReachAsync(home, [set]);
+    }
 
     /// <summary>Returns how many of the counters run in this process.</summary>
     public async Task<int> ReachAsync(string home, string[] sets)

@@ -19,6 +19,9 @@ internal sealed record ApplicationWorkload(string Program, string Mode, string W
 
     /// <summary>The number of silos in each cluster. Only the first one generates load. With several, each has a gateway.</summary>
     public int Silos { get; init; } = 1;
+
+    /// <summary>True if only the first cluster has that many silos, and the others have one.</summary>
+    public bool HasOneLargeCluster { get; init; }
 }
 
 /// <summary>Runs an Orleans application with a cluster in each datacenter. A cluster has its datacenter's name.</summary>
@@ -45,10 +48,10 @@ internal sealed class ApplicationClusters(ApplicationWorkload workload, DrillSta
 
     private string Folder => Path.Combine(stage.System.Folder, Application);
 
-    public int SilosPerCluster => workload.Silos;
-
     /// <summary>A silo of a cluster. The first one generates the load.</summary>
     public DrillProcess this[string name, int number = 0] => running[(name, number)];
+
+    public int SilosOf(string name) => workload.HasOneLargeCluster && name != Names[0] ? 1 : workload.Silos;
 
     public async Task StartAllAsync()
     {
@@ -74,7 +77,7 @@ internal sealed class ApplicationClusters(ApplicationWorkload workload, DrillSta
 
     public async Task StartAsync(string name)
     {
-        await Task.WhenAll(Enumerable.Range(0, workload.Silos).Select(number => StartSiloAsync(name, number)));
+        await Task.WhenAll(Enumerable.Range(0, SilosOf(name)).Select(number => StartSiloAsync(name, number)));
         await this[name].SendAsync($"{workload.Work} {string.Join(' ', Names)}", stage.Stop);
     }
 

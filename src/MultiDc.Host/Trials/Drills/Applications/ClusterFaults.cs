@@ -36,11 +36,13 @@ internal sealed class ClusterFaults(ApplicationClusters clusters, DrillStage sta
     /// </summary>
     public Task PlayAsync(int rounds)
     {
-        Func<string, Task>[] ofSilos = clusters.SilosPerCluster > 1 ? [KillSiloAsync, FreezeSiloAsync] : [];
+        Func<string, Task>[] ofSilos = clusters.SilosOf(clusters.Names[0]) > 1 ? [KillSiloAsync, FreezeSiloAsync] : [];
         return PlayAsync(rounds, [.. ofSilos, KillAsync, PauseAsync, CutOffAsync, DrainAsync]);
     }
 
-    public Task PlaySiloLossesAsync(int rounds) => PlayAsync(rounds, [KillSiloAsync, FreezeSiloAsync]);
+    /// <summary>Each round kills one silo of the first cluster, and freezes one.</summary>
+    public Task PlaySiloLossesAsync(int rounds) =>
+        PlayAsync(rounds, [_ => KillSiloAsync(clusters.Names[0]), _ => FreezeSiloAsync(clusters.Names[0])]);
 
     public Task PlayKillsAsync(int rounds) => PlayAsync(rounds, [KillAsync]);
 
@@ -121,7 +123,7 @@ internal sealed class ClusterFaults(ApplicationClusters clusters, DrillStage sta
             ClusterFaultKind.Pause, $"SIGSTOP of cluster {name} beyond its lease", name,
             () => SignalAsync("-STOP"), () => SignalAsync("-CONT"));
 
-        Task SignalAsync(string signal) => clusters.SignalAsync(name, Enumerable.Range(0, clusters.SilosPerCluster), signal);
+        Task SignalAsync(string signal) => clusters.SignalAsync(name, Enumerable.Range(0, clusters.SilosOf(name)), signal);
     }
 
     private Task KillSiloAsync(string name) => LoseSiloAsync($"kill -9 of one silo of {name}", name, "-KILL");
@@ -130,7 +132,7 @@ internal sealed class ClusterFaults(ApplicationClusters clusters, DrillStage sta
 
     private async Task LoseSiloAsync(string what, string name, string signal)
     {
-        var victim = clusters.SilosPerCluster - 1;
+        var victim = clusters.SilosOf(name) - 1;
         using var survey = new GrainSurvey(clusters, stage, name, $"{caused.Count}");
         await survey.ActivateAsync(clusters[name, victim]);
         var allAnswered = TimeSpan.Zero;

@@ -13,13 +13,12 @@ internal sealed class GrainSurvey(ApplicationClusters clusters, DrillStage stage
     /// <summary>Activates grains in the silo that will be lost, and lets all callers cache where they are.</summary>
     public async Task ActivateAsync(DrillProcess victim)
     {
-        var order = $"reach {cluster} active-{id}";
-        if (await victim.SendAsync(order, stage.Stop) == "0")
+        if (await victim.SendAsync($"host {cluster} active-{id}", stage.Stop) == "0")
         {
             throw new DrillFailedException($"Orleans has placed none of the grains on the silo of {cluster} that is to be lost");
         }
 
-        await Task.WhenAll(Callers.Select(caller => caller.SendAsync(order, stage.Stop)));
+        await Task.WhenAll(Callers.Select(caller => caller.SendAsync($"reach {cluster} active-{id}", stage.Stop)));
     }
 
     public Task WaitForAllAsync() =>

@@ -18,7 +18,7 @@ internal sealed class GrainsDrill() : Drill<GrainsOptions>(
     private readonly Option<int> silos = BankProgram.CreateSilosOption();
     private readonly Option<bool> onlySilos = new("--only-silos")
     {
-        Description = "Only kill and freeze single silos, under a light load, to measure their failover. It needs --silos.",
+        Description = "Give only the first cluster several --silos, and only kill and freeze one of them, under a light load.",
     };
     private readonly Option<bool> off =
         new("--without-global-grains")
@@ -91,7 +91,7 @@ internal sealed class GrainsDrill() : Drill<GrainsOptions>(
     private static async Task<DrillReport> LoseSilosAsync(string file, GrainsOptions options, DrillStage stage)
     {
         using var clusters = new ApplicationClusters(
-            new(file, "global", "pace light", "successes", "successes") { Silos = options.Silos }, stage);
+            new(file, "global", "pace light", "successes", "successes") { Silos = options.Silos, HasOneLargeCluster = true }, stage);
         var faults = new ClusterFaults(clusters, stage);
         await clusters.StartAllAsync();
         await faults.PlaySiloLossesAsync(options.Rounds);
