@@ -75,9 +75,13 @@ internal sealed partial class SiloEviction(
         silences[suspect] = rules.InitialSilence;
         try
         {
-            // The watch may have missed a new lease, and the suspect may answer during the read.
+            // Orleans queues a verdict until it can write it, even if the suspect recovers. So the membership table must work now.
+            var askedAt = silo.Time.GetTimestamp();
+            await membership.Refresh(cancellationToken: ended);
+
+            // The watch may have missed a new lease, and the suspect may answer during these reads.
             var view = await watch.RefreshAsync(ended);
-            var hasAnswered = neighbors.SinceLastMessageOf(suspect) < rules.LeaseTime;
+            var hasAnswered = neighbors.SinceLastMessageOf(suspect) < rules.LeaseTime + silo.Time.GetElapsedTime(askedAt);
             if (!hasAnswered && !HasLease(suspect, view) && lease.IsHeld && view.Silos.ContainsKey(lease.Record.Id))
             {
                 LogEvicting(logger, suspect, silence.TotalSeconds);
