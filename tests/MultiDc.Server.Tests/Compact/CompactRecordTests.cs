@@ -100,6 +100,17 @@ public sealed class CompactRecordTests
         Assert.InRange(output.WrittenCount, 1, CompactDecoder.PauseAfterBytes + RecordLimits.MaxPublicBytes);
     }
 
+    [Fact]
+    public void Records_that_expand_too_much_are_refused()
+    {
+        // Each copy has 2,046 bytes from the distance 2,047.
+        var history = Encode([new(PartKind.Public, Noise(new(1), 4000))]);
+        byte[] WithCopies(int count) => [.. history, .. Convert.FromHexString(string.Concat(Enumerable.Repeat("F17FFF0F", count)))];
+
+        Assert.Equal(4000 + 2046, Decode(WithCopies(1), new(1)).Length);
+        Assert.Throws<InvalidDataException>(() => Decode(WithCopies(100), new(1)));
+    }
+
     // Pieces repeat earlier bytes with small changes, from within the history and from beyond it.
     private static List<Piece> CreatePieces(Random random)
     {

@@ -53,6 +53,18 @@ public sealed class PublicPartsTests(PlainOrleans orleans)
         iter: 300);
 
     [Fact]
+    public void The_public_bytes_of_a_parcel_do_not_depend_on_watched_keys()
+    {
+        Assert.Equal(PublicBytesOf(0x1234_5678_9ABC_DEF0), PublicBytesOf(0xFEDC_BA98_7654_3210));
+
+        byte[] PublicBytesOf(ulong watched)
+        {
+            var frame = FrameOf(default) with { WatchedLengths = watched, WatchedHashes = watched + 1 };
+            return BytesOf(PartKind.Public, MessageOf(Head, CallOf([frame], SiloAuthenticator.CredentialOf("system", "key"))));
+        }
+    }
+
+    [Fact]
     public void The_fields_of_a_clients_request_are_private_even_if_they_look_like_a_public_message()
     {
         var value = MessageOf(Head, new HealthReport(1, default, []));

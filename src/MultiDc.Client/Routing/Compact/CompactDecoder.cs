@@ -5,10 +5,11 @@ namespace MultiDc.Routing.Compact;
 /// <summary>Reads the records of one direction, and writes the bytes that they stand for. Pure.</summary>
 internal sealed class CompactDecoder(IBufferWriter<byte> output)
 {
-    /// <summary>A call stops after this many bytes, because two bytes of records can stand for two thousand.</summary>
+    /// <summary>A call stops after this many bytes, because records stand for many more bytes than they have.</summary>
     public const int PauseAfterBytes = 64 * 1024;
 
     private readonly History history = new();
+    private readonly CopyCredit credit = new();
     private byte[] credential = [];
     private int lastDistance;
     private int missingPrivateBytes;
@@ -94,6 +95,7 @@ internal sealed class CompactDecoder(IBufferWriter<byte> output)
                 missingPrivateBytes = length;
                 return 0;
             case RecordKind.Literal when input.TryReadExact(length, out var literal):
+                credit.CountLiteral(length);
                 literal.CopyTo(history.Extend(length));
                 output.Write(history.Bytes[^length..]);
                 return length;
@@ -115,11 +117,12 @@ internal sealed class CompactDecoder(IBufferWriter<byte> output)
 
     private int Copy(int distance, int length)
     {
-        if (distance < length || distance > Math.Min(history.Bytes.Length, RecordLimits.MaxDistance))
+        if (distance < length || distance > Math.Min(history.Bytes.Length, RecordLimits.MaxDistance) || length > credit.MaxCopy)
         {
             throw Invalid($"a copy of {length} bytes from the distance {distance}");
         }
 
+        credit.CountCopy(length);
         lastDistance = distance;
         var added = history.Extend(length);
         history.Bytes.Slice(history.Bytes.Length - length - distance, length).CopyTo(added);

@@ -16,6 +16,7 @@ internal sealed class CompactEncoder(IBufferWriter<byte> output)
     private const int MinNextCopyBytes = 3;
 
     private readonly History history = new();
+    private readonly CopyCredit credit = new();
 
     // The low bits of the latest position with each hash. They are only hints, because the bytes are compared.
     private readonly ushort[] positions = new ushort[1 << HashBits];
@@ -84,6 +85,7 @@ internal sealed class CompactEncoder(IBufferWriter<byte> output)
             if (copied > 0)
             {
                 WriteLiteral(all[literalAt..at]);
+                copied = Math.Min(copied, credit.MaxCopy);
                 WriteCopy(distance, copied);
                 literalAt = at + copied;
             }
@@ -121,6 +123,7 @@ internal sealed class CompactEncoder(IBufferWriter<byte> output)
     {
         if (!bytes.IsEmpty)
         {
+            credit.CountLiteral(bytes.Length);
             WriteHead(RecordKind.Literal, bytes.Length);
             output.Write(bytes);
         }
@@ -128,6 +131,7 @@ internal sealed class CompactEncoder(IBufferWriter<byte> output)
 
     private void WriteCopy(int distance, int length)
     {
+        credit.CountCopy(length);
         if (distance == lastDistance)
         {
             WriteHead(RecordKind.NextCopy, length);

@@ -6,6 +6,7 @@ namespace MultiDc.Routing.Compact;
 /// record: length * 8 + kind, and then what its kind says. Numbers are unsigned LEB128 of at most 4 bytes
 /// </code>
 /// Both sides keep the same <see cref="History"/>, which gets only the bytes of the first three kinds.
+/// A copy may be no longer than the <see cref="CopyCredit"/> allows.
 /// </summary>
 internal enum RecordKind
 {

@@ -24,6 +24,11 @@ internal static class PublicBodies
     private const int StoreField = 2;
     private const int MessagesField = 4;
     private const int OpeningField = 5;
+    private const int WatchedLengthsField = 12;
+    private const int WatchedHashesField = 13;
+
+    // How Orleans writes the number zero.
+    private const byte Zero = 1;
 
     /// <inheritdoc cref="BodyRule"/>
     public static void Divide(ReadOnlySpan<byte> message, int bodyAt, MessageParts parts)
@@ -53,6 +58,15 @@ internal static class PublicBodies
         {
             frameField = reader.Depth < FrameFieldDepth ? 0 : frameField;
             frameField += reader.Depth == FrameFieldDepth ? reader.IdDelta : 0;
+            if (reader.Depth == FrameFieldDepth && frameField is WatchedLengthsField or WatchedHashesField
+                && message[reader.ValueAt..reader.End] is not [Zero])
+            {
+                // These numbers are computed from watched keys.
+                parts.Add(PartKind.Public, reader.ValueAt);
+                parts.Add(PartKind.Private, reader.End);
+                continue;
+            }
+
             parts.Add(PartKind.Public, reader.WireType == WireType.LengthPrefixed ? reader.ValueAt : reader.End);
             if (reader.WireType != WireType.LengthPrefixed)
             {
