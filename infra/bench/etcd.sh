@@ -1,11 +1,16 @@
+# shellcheck shell=bash disable=SC2154 # it shares variables with the script that includes it
 # Three members of etcd, one in each datacenter of infra/local, with their data beside the silos' stores: on the same disk.
 
+readonly least_etcd=3.5.30
+
+is_recent_etcd() { has_version $least_etcd etcd --version && has_version $least_etcd etcdctl version; }
+
 require_etcd() {
-    local wanted=()
-    command -v etcd >/dev/null || wanted+=(etcd-server)
-    command -v etcdctl >/dev/null || wanted+=(etcd-client)
-    [ ${#wanted[@]} -eq 0 ] || install_packages "${wanted[@]}"
+    require_newer is_recent_etcd "etcd and etcdctl $least_etcd or later" etcd-server etcd-client
+    say "comparing with etcd $(etcd_version)"
 }
+
+etcd_version() { etcd --version | sed -n 's/^etcd Version: //p'; }
 
 etcd_client_url() { echo "http://$(address_in "$1"):1${1}379"; }
 etcd_peer_url() { echo "http://$(address_in "$1"):1${1}380"; }
@@ -32,13 +37,16 @@ etcd_is_healthy() { ask_etcd endpoint health >/dev/null 2>&1; }
 
 ask_etcd() { "$local_sh" exec dc1 etcdctl --endpoints "$(etcd_clients)" "$@"; }
 
-etcd_leads_in_dc1() { [ "$(ask_etcd endpoint status | awk -F', ' '$5 == "true" { print $1 }')" = "$(etcd_client_url 1)" ]; }
+# Reads "endpoint status". The columns "is leader" and "is learner" are neighbors, but their place depends on the release.
+pick_etcd_leader() { awk -F', ' '/, true, false, / { print $1 }'; }
+
+etcd_leads_in_dc1() { [ "$(ask_etcd endpoint status | pick_etcd_leader)" = "$(etcd_client_url 1)" ]; }
 
 # The load comes from dc1, or from everywhere. Then dc1 is the most central datacenter.
 move_etcd_leader() {
     local status leader first
     status=$(ask_etcd endpoint status)
-    leader=$(awk -F', ' '$5 == "true" { print $1 }' <<<"$status")
+    leader=$(pick_etcd_leader <<<"$status")
     first=$(awk -F', ' -v url="$(etcd_client_url 1)" '$1 == url { print $2 }' <<<"$status")
     [ "$leader" = "$(etcd_client_url 1)" ] || "$local_sh" exec dc1 etcdctl --endpoints "$leader" move-leader "$first" >/dev/null
 }

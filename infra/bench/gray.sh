@@ -11,6 +11,8 @@ readonly wrong_usage=64 missing=69 broken=70 not_permitted=77 interrupted=130
 
 source "$here/../functions.sh"
 source "$here/servers.sh"
+source "$here/debian.sh"
+source "$here/etcd.sh"
 
 build=1 systems=--etcd
 up_options=(--silos 1 --round-trip dc1:dc2=30 --round-trip dc1:dc3=40 --round-trip dc2:dc3=70)
@@ -56,6 +58,7 @@ main() {
     local project
     take_options "$@"
     "$local_sh" check >/dev/null || exit $not_permitted
+    [ $systems != --etcd ] || require_etcd
     if [ $build -eq 1 ]; then
         say "building"
         for project in src/MultiDc.Host infra/wan tests/MultiDc.Bank; do build_project $project; done

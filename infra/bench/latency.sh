@@ -12,7 +12,7 @@ readonly wrong_usage=64 missing=69 broken=70 not_permitted=77 interrupted=130
 # At this rate, profiling and recompiling would continue during the turns. These settings finish them in the warm-up.
 export DOTNET_TieredPGO=${DOTNET_TieredPGO:-0} DOTNET_TC_CallCountThreshold=${DOTNET_TC_CallCountThreshold:-1E}
 
-for part in ../functions ../local/runtime ../local/packages servers multidc etcd leaders; do source "$here/$part.sh"; done
+for part in ../functions ../local/runtime ../local/packages servers multidc debian etcd leaders; do source "$here/$part.sh"; done
 
 network=everywhere client_dc=dc1 rate=25 rounds=3 seconds=3 warm_up=30 gather_seconds=90 shards=8 leaders=auto build=1 results=
 systems=(etcd multidc multidc+follower-commits)

@@ -3,32 +3,10 @@
 
 declare -A nats_ports=([nats]=42 [nats-fsync]=44)
 
-# Orleans' provider needs subject transforms, which came with 2.10.
-is_recent_nats() { [[ $("$1" --version 2>/dev/null) =~ v2\.[1-9][0-9]\. ]]; }
+# Orleans' provider needs subject transforms, which came with 2.10. Debian 12 has 2.9.
+is_recent_nats() { has_version 2.10.0 nats-server --version; }
 
-require_nats() {
-    local cached=${XDG_CACHE_HOME:-$HOME/.cache}/multidc/nats-server
-    for nats_server in nats-server "$cached"; do ! is_recent_nats "$nats_server" || return 0; done
-    say "unpacking Debian 13's nats-server to $cached"
-    unpack_nats "$cached" >&2 || say "the package could not be unpacked"
-    is_recent_nats "$cached" || die "$missing" "put nats-server 2.10 or later on the PATH"
-}
-
-# Debian 12 has only 2.9. This uses the machine's Debian mirror with temporary package lists, so apt's own state does not change.
-unpack_nats() (
-    work=$(mktemp -d) && cd "$work" || exit
-    trap 'rm -rf "$work"' EXIT
-    # shellcheck disable=SC2016 # apt expands it
-    mirror=$(apt-get indextargets --no-release-info --format '$(REPO_URI)' | grep -m 1 '/debian/$')
-    echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg target=Packages] $mirror trixie main" >sources.list
-    mkdir -p lists/partial
-    # As root, apt downloads as this user.
-    [ "$(id -u)" -ne 0 ] || chown _apt .
-    apt=(apt-get -qq -o "Dir::Etc::SourceList=$work/sources.list" -o Dir::Etc::SourceParts=- -o "Dir::State::Lists=$work/lists"
-        -o "Dir::Cache=$work")
-    "${apt[@]}" update && "${apt[@]}" download nats-server && dpkg-deb --extract nats-server_*.deb files &&
-        install -D files/usr/sbin/nats-server "$1"
-)
+require_nats() { require_newer is_recent_nats "nats-server 2.10 or later" nats-server; }
 
 # nats_urls CLUSTER LAST-DIGIT: the ports for clients end in 2, and those between the servers in 3.
 nats_urls() { printf "nats://127.0.0.1:1%s${nats_ports[$1]}$2\n" 1 2 3 | paste -sd,; }
@@ -37,7 +15,7 @@ nats_urls() { printf "nats://127.0.0.1:1%s${nats_ports[$1]}$2\n" 1 2 3 | paste -
 start_nats() {
     local n base sync=2m
     [ "$1" != nats-fsync ] || sync=always
-    say "starting three servers of $("$nats_server" --version) with sync_interval $sync"
+    say "starting three servers of $(nats-server --version) with sync_interval $sync"
     for n in 1 2 3; do
         base=$MULTIDC_LOCAL/$1-dc$n
         cat >"$base.conf" <<END
@@ -46,7 +24,7 @@ listen: "127.0.0.1:1$n${nats_ports[$1]}2"
 jetstream { store_dir: "$base", sync_interval: "$sync" }
 cluster { name: "$1", listen: "127.0.0.1:1$n${nats_ports[$1]}3", routes: [$(nats_urls "$1" 3)] }
 END
-        start_server "$1" $n "$base.log" "$nats_server" --config "$base.conf"
+        start_server "$1" $n "$base.log" nats-server --config "$base.conf"
     done
 
     wait_for_server 120 "$started_pid" "$base.log" nats_places_replicas "$1"

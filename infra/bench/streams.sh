@@ -23,6 +23,7 @@ source "$here/../local/packages.sh"
 source "$here/servers.sh"
 source "$here/multidc.sh"
 source "$here/postgres.sh"
+source "$here/debian.sh"
 source "$here/nats.sh"
 
 systems=("${all_systems[@]}") workloads=("${all_workloads[@]}") options=() settings=() build=1 adonet_sql=$here/streams.sql
