@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
@@ -14,6 +15,9 @@ namespace MultiDc.OrleansProviders.Tests.GlobalGrains;
 public sealed class EvictionTests : IAsyncLifetime
 {
     private const int Evicting = 6373;
+
+    // Probes are at least 250 ms apart. These outlast the two lease times for which a new lease evicts nobody, and the probing after that.
+    private const int EnoughProbes = 32;
 
     private readonly InMemoryMultiDc store = new();
     private readonly List<(AppHost Host, ClientFaults Store)> silos = [];
@@ -48,7 +52,7 @@ public sealed class EvictionTests : IAsyncLifetime
 
         silos[^1].Store.IsUnavailable = true;
         await UntilAsync(() => First.Services.GetRequiredService<LocalSilo>().View.Silos.Count == 2);
-        await Task.Delay(TimeSpan.FromSeconds(6));
+        await UntilProbedAsync(Last);
         Assert.Equal(SiloStatus.Active, StatusOf(Last));
 
         Last.Cut();
@@ -68,7 +72,7 @@ public sealed class EvictionTests : IAsyncLifetime
         // The first silo is back long before the others.
         silos[0].Store.IsUnavailable = false;
         await UntilAsync(() => First.Services.GetRequiredService<LocalSilo>().Lease is not null);
-        await Task.Delay(TimeSpan.FromSeconds(8));
+        await UntilProbedAsync(Last);
         silos.ForEach(static silo => silo.Store.IsUnavailable = false);
         Assert.DoesNotContain(silos, static silo => silo.Host.Log.Has(Evicting));
 
@@ -85,7 +89,8 @@ public sealed class EvictionTests : IAsyncLifetime
         silo.Configure<ClusterMembershipOptions>(static options => options.NumMissedProbesLimit = 10_000)
             .UseMultiDcClustering().AddMultiDcGrainStorageAsDefault().UseMultiDcReminderService()
             .UseMultiDcGlobalGrains(static options => options.LeaseTime = TimeSpan.FromSeconds(3));
-        silo.Services.AddSingleton<INeighbors>(static services => new Neighbors(services, Options.Create(new ClusterMembershipOptions())));
+        silo.Services.AddSingleton<INeighbors>(
+            static services => new CountedNeighbors(new(services, Options.Create(new ClusterMembershipOptions()))));
     });
 
     private async Task<IHost> ConnectAsync()
@@ -106,6 +111,13 @@ public sealed class EvictionTests : IAsyncLifetime
     private Task UntilAllHaveLeasesAsync() =>
         UntilAsync(() => silos.TrueForAll(static silo => silo.Host.Services.GetRequiredService<LocalSilo>().View.Addresses.Count == 3));
 
+    private Task UntilProbedAsync(AppHost silo)
+    {
+        var neighbors = (CountedNeighbors)First.Services.GetRequiredService<INeighbors>();
+        var goal = neighbors.ProbesOf(silo.Address) + EnoughProbes;
+        return UntilAsync(() => neighbors.ProbesOf(silo.Address) >= goal || StatusOf(silo) != SiloStatus.Active);
+    }
+
     // There are enough grains to use every gateway of a client.
     private async Task UntilAllGrainsAnswerAsync(IGrainFactory grains)
     {
@@ -122,4 +134,21 @@ public sealed class EvictionTests : IAsyncLifetime
     private Task UntilAsync(Func<bool> isSo) => Given.UntilAsync(isSo, DescribeLogs);
 
     private string DescribeLogs() => string.Join('\n', silos.Select(static silo => silo.Host.Log.Warnings()));
+
+    private sealed class CountedNeighbors(Neighbors inner) : INeighbors
+    {
+        private readonly ConcurrentDictionary<SiloAddress, int> probes = new();
+
+        public bool AllowsEviction => inner.AllowsEviction;
+
+        public int ProbesOf(SiloAddress silo) => probes.GetValueOrDefault(silo);
+
+        public void Probe(SiloAddress silo)
+        {
+            probes.AddOrUpdate(silo, 1, static (_, count) => count + 1);
+            inner.Probe(silo);
+        }
+
+        public TimeSpan? SinceLastMessageOf(SiloAddress silo) => inner.SinceLastMessageOf(silo);
+    }
 }
