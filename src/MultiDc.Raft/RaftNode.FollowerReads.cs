@@ -24,7 +24,7 @@ internal sealed partial class RaftNode
             return ReadIndex(id);
         }
 
-        Wake();
+        WakeForRead();
         followerReads ??= new(random, options.ElectionTimeoutTicks);
         followerReads.Follow(Term, Leader, readsLost);
         if (followerReads.Count >= options.MaxPendingReads)

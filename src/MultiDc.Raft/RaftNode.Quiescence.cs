@@ -31,6 +31,13 @@ internal sealed partial class RaftNode
     /// </summary>
     public void Wake()
     {
+        leadership?.Quiescing.NoteUse();
+        WakeForRead();
+    }
+
+    /// <summary>See <see cref="RaftNodeOptions.ReadsWakeBriefly"/>.</summary>
+    private void WakeForRead()
+    {
         leadership?.Quiescing.StartAnew();
         if (IsQuiesced)
         {
@@ -47,6 +54,11 @@ internal sealed partial class RaftNode
     {
         var quiescing = leading.Quiescing;
         quiescing.Tick(IsIdle(leading));
+        if (options.ReadsWakeBriefly)
+        {
+            quiescing.DisregardReads(options.QuiesceAfterTicks - options.ElectionTimeoutTicks);
+        }
+
         if (options.QuiesceAfterTicks == 0 || quiescing.IdleTicks < options.QuiesceAfterTicks)
         {
             quiescing.StopAsking();
@@ -59,6 +71,7 @@ internal sealed partial class RaftNode
         {
             // Those that have agreed are quiesced, and the others have heard nothing for half their timeouts. A heartbeat wakes all.
             Hit(RaftProbe.QuiescenceGivenUp);
+            quiescing.NoteUse();
             quiescing.StartAnew();
         }
     }

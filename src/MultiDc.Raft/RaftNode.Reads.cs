@@ -20,7 +20,7 @@ internal sealed partial class RaftNode
     /// </summary>
     public ProposalRefusal ReadIndex(ReadRequestId id)
     {
-        Wake();
+        WakeForRead();
         if (leadership is not { } leading)
         {
             return ProposalRefusal.NotLeader;

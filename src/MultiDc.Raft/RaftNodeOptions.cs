@@ -96,6 +96,12 @@ internal sealed record RaftNodeOptions
     public int QuiesceAfterTicks { get; init; }
 
     /// <summary>
+    /// True if a read postpones the silence only by one election timeout, so that periodic polls do not keep a group awake. It does not
+    /// suit leases, which end with the heartbeats. Default: false.
+    /// </summary>
+    public bool ReadsWakeBriefly { get; init; }
+
+    /// <summary>
     /// True if election timers double with each term that ends without a leader, up to 16 times their length. An election then succeeds
     /// even if a vote takes longer to persist than the election timeout. Default: false.
     /// </summary>

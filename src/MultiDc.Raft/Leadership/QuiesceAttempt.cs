@@ -5,6 +5,7 @@ internal sealed class QuiesceAttempt
 {
     private readonly SortedSet<ReplicaId> unanswered = [];
     private int postponedTicks;
+    private long ticksSinceUse;
 
     /// <summary>The number of ticks since something happened.</summary>
     public int IdleTicks { get; private set; }
@@ -20,6 +21,19 @@ internal sealed class QuiesceAttempt
     {
         IdleTicks = isIdle && postponedTicks == 0 ? IdleTicks + 1 : 0;
         postponedTicks = Math.Max(0, postponedTicks - 1);
+        ticksSinceUse++;
+    }
+
+    /// <summary>Something other than a read is wanted of the group.</summary>
+    public void NoteUse() => ticksSinceUse = 0;
+
+    /// <summary>If the group is idle now, and had nothing but reads for this many ticks, they all count as idle.</summary>
+    public void DisregardReads(int ticks)
+    {
+        if (IdleTicks > 0 && ticksSinceUse >= ticks)
+        {
+            IdleTicks = Math.Max(IdleTicks, ticks);
+        }
     }
 
     /// <summary>The next ticks do not count as idle.</summary>

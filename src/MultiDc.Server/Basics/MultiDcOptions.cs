@@ -71,7 +71,8 @@ public sealed class MultiDcOptions : MultiDcTopologyOptions
 
     /// <summary>
     /// After this many ticks without a request, a shard becomes idle: it sends no heartbeats until the next request. If its leader is
-    /// lost meanwhile, the next request notices that, and waits for an election. Zero: never. Default: 1200 (1 minute).
+    /// lost meanwhile, the next request notices that, and waits for an election. Without leader leases, a read keeps a shard awake only for
+    /// one election timeout. Zero: never. Default: 1200 (1 minute).
     /// </summary>
     public int QuiesceAfterTicks { get; set; } = 1200;
 

@@ -17,6 +17,9 @@ internal interface ISuspicions
     /// <summary>True if the load makes this silo slow, so that its leaders would be no quicker elsewhere.</summary>
     bool KeepsLeaders { get; }
 
+    /// <summary>True if all silos that this one pings have answered recently.</summary>
+    bool HearsAllPeers { get; }
+
     /// <summary>True if a silo of the datacenter is late with its answer, or none is connected.</summary>
     bool IsSuspected(DatacenterId datacenter);
 

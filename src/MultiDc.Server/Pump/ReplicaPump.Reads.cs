@@ -14,9 +14,10 @@ internal sealed partial class ReplicaPump
 
     /// <summary>
     /// True if a read that its caller checks later may use <see cref="ReadOwnStateAsync"/>. Under a lease that would save nothing. And a
-    /// silent leader may have lost its majority long ago.
+    /// silent leader may have lost its majority long ago, unless its silo's pings show otherwise.
     /// </summary>
-    public bool MayReadUnconfirmed => Status is { Role: RaftRole.Leader, IsQuiesced: false } && loop.Lease.Find() is null;
+    public bool MayReadUnconfirmed => Status is { Role: RaftRole.Leader } status && loop.Lease.Find() is null
+        && (!status.IsQuiesced || setup.Suspicions is { HearsAllPeers: true });
 
     /// <summary>True if clients should go to the leader instead of waiting for this replica.</summary>
     public bool IsDegradedFollower =>

@@ -41,6 +41,9 @@ internal sealed class ReplicaPumpFactory(
         ElectionTimeoutTicks = options.ElectionTimeoutTicks,
         HeartbeatTicks = options.HeartbeatTicks,
         QuiesceAfterTicks = options.QuiesceAfterTicks,
+
+        // All silos poll the ring, so it would only wake again.
+        ReadsWakeBriefly = !options.LeaderLeases && self.Replica.Shard != ShardId.Ring,
         BackOffElections = true,
 
         // After a restart, the ring's shard guards itself by its own state, even before it has a leader.

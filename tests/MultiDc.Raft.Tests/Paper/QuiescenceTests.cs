@@ -279,6 +279,72 @@ public sealed class QuiescenceTests
         Assert.False(follower.Node.IsQuiesced);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Periodic_reads_keep_a_group_awake_unless_they_wake_it_briefly(bool isBrief)
+    {
+        var leader = Polled(isBrief);
+        for (var poll = 1UL; poll <= 10; poll++)
+        {
+            Assert.Equal(ProposalRefusal.None, leader.Node.ReadIndex(new(poll)));
+            Assert.False(leader.Node.IsQuiesced);
+            TickWithAnswers(leader, T - 1, 2, 3);
+            Assert.False(leader.Node.IsQuiesced);
+            TickWithAnswers(leader, T + 1, 2, 3);
+            Assert.Equal(isBrief && poll >= 3, leader.Node.IsQuiesced);
+        }
+    }
+
+    [Fact]
+    public void Any_other_request_keeps_a_polled_group_awake_for_the_whole_time()
+    {
+        var leader = Polled(isBrief: true);
+        TickWithAnswers(leader, 10 * T, 2, 3);
+        Assert.True(leader.Node.IsQuiesced);
+        leader.Node.Wake();
+        leader.Node.ReadIndex(new(1));
+        TickWithAnswers(leader, 5 * T, 2, 3);
+        Assert.False(leader.Node.IsQuiesced);
+        TickWithAnswers(leader, 2 * T, 2, 3);
+        Assert.True(leader.Node.IsQuiesced);
+    }
+
+    [Fact]
+    public void A_polled_group_whose_member_refuses_tries_to_fall_silent_no_more_often_than_an_unused_one()
+    {
+        var leader = Polled(isBrief: true);
+        var attempts = TickWithAnswers(leader, 30 * T, 2).OfType<QuiesceRequest>().Count(static request => request.To == Id(2));
+        Assert.InRange(attempts, 1, 5);
+    }
+
+    private static Subject Polled(bool isBrief) =>
+        new Subject(options: options => options with { QuiesceAfterTicks = 6 * T, ReadsWakeBriefly = isBrief }).LeadCommitted();
+
+    private static List<RaftMessage> TickWithAnswers(Subject leader, int ticks, params ulong[] agreeing)
+    {
+        List<RaftMessage> said = [];
+        for (var i = 0; i < ticks; i++)
+        {
+            leader.Tick();
+            RaftMessage[] messages = [.. leader.Messages()];
+            said.AddRange(messages);
+            foreach (var message in messages)
+            {
+                if (message is HeartbeatRequest heartbeat)
+                {
+                    leader.Step(leader.Heard(heartbeat.To.Value, heartbeat.Round));
+                }
+                else if (message is QuiesceRequest request && agreeing.Contains(request.To.Value))
+                {
+                    leader.Step(Quiet(request.To.Value, request.Round));
+                }
+            }
+        }
+
+        return said;
+    }
+
     private static RaftNodeOptions Quiesces(RaftNodeOptions options) => options with { QuiesceAfterTicks = After };
 
     /// <summary>A leader that has just been idle for long enough; the rounds before were answered.</summary>

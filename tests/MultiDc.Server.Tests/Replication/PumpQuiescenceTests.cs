@@ -78,6 +78,40 @@ public sealed class PumpQuiescenceTests
         Assert.Equal(3, ticks.Count);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void A_read_wakes_a_silent_group_only_briefly(int position)
+    {
+        var ticks = new CountedTicks();
+        using var group = new PumpGroup(nodeOptions: Quiesces with { QuiesceAfterTicks = 60, ReadsWakeBriefly = true }, ticks: ticks);
+        FallSilent(group, ticks);
+        Replica[] readers = [group.Leader, .. group.Followers];
+        var read = readers[position].Pump!.ReadAsync(static _ => ValueTask.FromResult(true), static _ => false, allowsFollower: true);
+        group.Run();
+        Assert.True(read is { IsCompletedSuccessfully: true, Result: true });
+        Assert.Equal(3, ticks.Count);
+        for (var i = 0; i < 2 * Quiesces.ElectionTimeoutTicks; i++)
+        {
+            ticks.Tick();
+            group.Run();
+        }
+
+        Assert.Equal(0, ticks.Count);
+    }
+
+    [Fact]
+    public void A_silent_leader_spares_a_transaction_a_round_trip_only_while_its_silo_hears_the_others()
+    {
+        var ticks = new CountedTicks();
+        using var group = new PumpGroup(nodeOptions: Quiesces, ticks: ticks, hasSuspicions: true);
+        FallSilent(group, ticks);
+        group.Leader.Suspicions.HearsAllPeers = true;
+        Assert.True(group.Leader.Pump!.MayReadUnconfirmed);
+        group.Leader.Suspicions.HearsAllPeers = false;
+        Assert.False(group.Leader.Pump!.MayReadUnconfirmed);
+    }
+
     [Fact]
     public void A_leader_that_died_in_silence_is_replaced_when_somebody_asks()
     {

@@ -22,6 +22,18 @@ public sealed class HealthMonitorTests
     }
 
     [Theory]
+    [InlineData("a1 b1 c1")]
+    [InlineData("a1 a2 a3")]
+    public void A_silo_that_is_cut_off_no_longer_hears_all_peers(string names)
+    {
+        var silos = new MonitoredSilos(names);
+        Assert.True(silos["a1"].Monitor.HearsAllPeers);
+        silos.Delay = static (from, to) => from == "a1" || to == "a1" ? null : 0;
+        silos.Run(5);
+        Assert.False(silos["a1"].Monitor.HearsAllPeers);
+    }
+
+    [Theory]
     [InlineData(2, false)]
     [InlineData(600, true)]
     public void A_stopping_silo_reports_that_and_keeps_its_verdict(int flushMs, bool isDegraded)

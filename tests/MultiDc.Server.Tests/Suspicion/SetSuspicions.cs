@@ -14,6 +14,8 @@ internal sealed class SetSuspicions : ISuspicions
 
     public bool KeepsLeaders { get; set; }
 
+    public bool HearsAllPeers { get; set; }
+
     public bool IsSuspected(DatacenterId datacenter) => Suspected.Contains(datacenter);
 
     public bool IsCongested(DatacenterId datacenter) => Congested.Contains(datacenter);

@@ -37,6 +37,7 @@ internal sealed class HealthMonitor(HealthSettings settings) : ISuspicions
     private volatile HealthReport report = new(settings.Process, default, []);
     private volatile Fitness fitness;
     private volatile bool keepsLeaders;
+    private volatile bool hearsAllPeers;
     private volatile bool isStopping;
 
     public Fitness Fitness => isStopping ? Fitness.Stopping : fitness;
@@ -44,6 +45,8 @@ internal sealed class HealthMonitor(HealthSettings settings) : ISuspicions
     public bool IsDegraded => fitness == Fitness.Degraded;
 
     public bool KeepsLeaders => keepsLeaders;
+
+    public bool HearsAllPeers => hearsAllPeers;
 
     /// <summary>This silo's answer to a ping.</summary>
     public HealthReport Report => report;
@@ -99,6 +102,7 @@ internal sealed class HealthMonitor(HealthSettings settings) : ISuspicions
             var before = state.Verdict;
             var wasOverloaded = state.IsOverloaded;
             var answering = peers.FindAll(peer => peer.HasAnsweredRecently(now));
+            hearsAllPeers = answering.Count == peers.Count;
             Judge(answering, store, hasBacklog, now);
 
             // A recovering silo has no leaders and so writes little. Without probes, it could miss a relapse.
