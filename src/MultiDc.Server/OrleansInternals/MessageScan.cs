@@ -32,12 +32,17 @@ internal sealed class MessageScan
     // A name of the greatest length has about as many pairs of brackets.
     private const int MaxLevelsOfTypeName = MaxTypeNameBytes / 2;
     private const int BytesBeforeTypeName = 5;
+    private const int MaxReusedFields = 16_384;
 
     private static readonly Type[] PlainValues = [typeof(string), typeof(Guid), typeof(TimeSpan)];
     private static readonly Type[] PlainContainers = [typeof(List<>), typeof(ImmutableArray<>), typeof(ReadOnlyMemory<>)];
 
+    // A scan is synchronous, so those of one thread can share a list.
+    [ThreadStatic]
+    private static List<Size>? reused;
+
     // What a reference to each field stands for. The head and the body number their fields separately, from 1.
-    private readonly List<Size> referable = [default];
+    private readonly List<Size> referable = ResetList();
     private readonly bool resolvesTypes;
     private readonly long maxRepeatedBytes;
     private long fields;
@@ -74,6 +79,18 @@ internal sealed class MessageScan
         {
             return $"a type in the message cannot be read: {exception.Message}";
         }
+    }
+
+    private static List<Size> ResetList()
+    {
+        if (reused is not { Capacity: <= MaxReusedFields })
+        {
+            reused = [];
+        }
+
+        reused.Clear();
+        reused.Add(default);
+        return reused;
     }
 
     // True if Orleans reads no type name from the values of this type. The type of a polymorphic field is checked where it is named.
