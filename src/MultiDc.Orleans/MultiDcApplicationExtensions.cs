@@ -5,6 +5,7 @@ using Microsoft.Extensions.Options;
 using MultiDc.Client.Hosting;
 using MultiDc.OrleansApplications;
 using MultiDc.OrleansProviders;
+using MultiDc.OrleansProviders.GlobalGrains.Health;
 using MultiDc.OrleansStreams;
 using Orleans.Configuration;
 using Orleans.Messaging;
@@ -20,7 +21,7 @@ public static class MultiDcApplicationExtensions
     private const string HealthCheck = "multidc";
 
     /// <summary>
-    /// Adds clustering, default grain storage, reminders, global grains, a stream provider and a health check, and makes the silo wait for
+    /// Adds clustering, default grain storage, reminders, global grains, a stream provider and health checks, and makes the silo wait for
     /// MultiDc when it starts.
     /// </summary>
     /// <remarks>
@@ -176,7 +177,8 @@ public static class MultiDcApplicationExtensions
     private static void AddHealthCheck(IServiceCollection services)
     {
         const string OwnName = "multidc-application";
-        services.AddHealthChecks().AddMultiDc(OwnName, tags: [HealthCheck]);
+        services.AddHealthChecks().AddMultiDc(OwnName, tags: [HealthCheck])
+            .Add(new(GrainHealthCheck.Name, static provider => new GrainHealthCheck(provider), null, [HealthCheck]));
         services.PostConfigure<HealthCheckServiceOptions>(static options =>
         {
             var own = options.Registrations.Single(static one => one.Name == OwnName);

@@ -125,7 +125,7 @@ public sealed class RegistrationTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void There_is_one_health_check(bool addsOwn)
+    public void There_is_one_health_check_for_the_store_and_one_for_grains(bool addsOwn)
     {
         var builder = Hosts.Begin(null, InWest);
         builder.UseOrleans(static silo => silo.UseMultiDcApplication("shop"));
@@ -135,7 +135,8 @@ public sealed class RegistrationTests
         }
 
         using var host = builder.Build();
-        Assert.Equal(["multidc"], OptionsOf<HealthCheckServiceOptions>(host).Registrations.Select(static one => one.Name));
+        Assert.Equal(
+            ["multidc", "multidc-grains"], OptionsOf<HealthCheckServiceOptions>(host).Registrations.Select(static one => one.Name).Order());
     }
 
     [Theory]

@@ -23,7 +23,9 @@ internal sealed class GlobalTypes(IClusterManifestProvider manifests)
 
     // Orleans takes every class that implements a grain interface for a grain class, including the client's wrappers.
     private static readonly string?[] OwnAssemblies =
-        ["MultiDc.Server", "MultiDc.Client", "MultiDc.OrleansProviders", "MultiDc.OrleansStreams", "MultiDc.TestingHost"];
+    [
+        "MultiDc.Server", "MultiDc.Client", "MultiDc.OrleansProviders", "MultiDc.OrleansStreams", "MultiDc.SignalR", "MultiDc.TestingHost",
+    ];
 
     private volatile Cache? cache;
 

@@ -100,7 +100,7 @@ public static class MultiDcGlobalGrainExtensions
             .AddSingleton<RelayIdentity>().AddSingleton<RelayLinks>().AddSingleton<RelayListener>().AddSingleton<LinkMonitor>()
             .AddSingleton<ReadCache>().AddSingleton<ReadPermits>().AddSingleton<IReadCodec, ReadCodec>().AddSingleton<GrainMover>()
             .AddSingleton<FilterCatalog>().AddSingleton<DeactivationLimits>()
-            .AddSingleton<SiloEviction>().AddSingleton<INeighbors, Neighbors>()
+            .AddSingleton<SiloEviction>().AddSingleton<INeighbors, Neighbors>().AddSingleton<IApplicationClusters, ApplicationClusters>()
             .AddSingleton<IGrainMemory>(provider => new GrainMemory(provider, services))
             .AddSingleton<IActivationWorkingSetObserver, DeactivationBarrier>()
             .AddSingleton<IdleTimeoutProbe>(OrleansActivations.IdleTimeoutOf)

@@ -376,7 +376,7 @@ public sealed class RelayTests(World world) : WorldTests(world)
         await Assert.ThrowsAsync<UnauthorizedAccessException>(() => Service<CallReceiver>("us").ReceiveAsync(FrameKind.Call, call));
         Assert.IsType<NotSupportedException>((await Service<ClusterDelivery>("client").DeliverAsync(call)).Response?.Exception);
 
-        // Only the deliveries of streams may name a cluster.
+        // Only the deliveries of streams and [CrossCluster] interfaces may name a cluster.
         call.Cluster = "us";
         await Assert.ThrowsAsync<UnauthorizedAccessException>(() => Service<ClusterDelivery>("client").SendToSiloAsync(call));
         await Assert.ThrowsAsync<UnauthorizedAccessException>(() => Service<CallReceiver>("us").ReceiveAsync(FrameKind.Call, call));

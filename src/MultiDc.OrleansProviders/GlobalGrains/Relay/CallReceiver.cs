@@ -38,7 +38,7 @@ internal sealed class CallReceiver(
             return Attempt.Refused("its silo starts or stops");
         }
 
-        if (call.Cluster is not null && StreamGrains.IsDelivery(call.Request))
+        if (call.Cluster is not null && (StreamGrains.IsDelivery(call.Request) || ApplicationClusters.MayCross(call.Request)))
         {
             var isHeld = types.Contains(grain.Type) && silo.View.Settings.IsSwitching(grain.Type);
             return await FollowAsync(isHeld ? new Route.Hold(CallRules.Switching) : new Route.Deliver(IsPlain: true), call);

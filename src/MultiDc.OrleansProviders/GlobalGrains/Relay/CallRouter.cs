@@ -82,7 +82,7 @@ internal sealed class CallRouter(
 
             if (call.Cluster is { } cluster)
             {
-                return await CallSubscriberAsync(call, cluster);
+                return await CallInClusterAsync(call, cluster);
             }
 
             return await (call.Target.IsClient() ? CallObserverAsync(call) : CallGrainAsync(call, cacheKey));
@@ -193,11 +193,17 @@ internal sealed class CallRouter(
         }
     }
 
-    // It tries each silo only once, because the stream retries.
-    private async Task<Response> CallSubscriberAsync(RelayedCall call, string cluster)
+    // It tries each silo only once, because the stream or the application retries.
+    private async Task<Response> CallInClusterAsync(RelayedCall call, string cluster)
     {
-        var refusal = $"no silo of cluster '{cluster}' is running with MultiDc streams";
-        foreach (var other in silo.View.HostsOf(StreamGrains.Type)[cluster].OrderBy(_ => silo.Random.Next()))
+        var isDelivery = StreamGrains.IsDelivery(call.Request);
+        var refusal = $"no silo of cluster '{cluster}' is running{(isDelivery ? " with MultiDc streams" : "")}";
+
+        // An application's calls to one grain take the same link, so that they seldom overtake each other.
+        var others = isDelivery
+            ? silo.View.HostsOf(StreamGrains.Type)[cluster].OrderBy(_ => silo.Random.Next())
+            : silo.View.Clusters[cluster].OrderBy(other => HashCode.Combine(other.Id, call.Target));
+        foreach (var other in others)
         {
             RefuseIfRestored(call.Origin, call.Target);
             var attempt = await links.SendAsync(other, FrameKind.Call, call);

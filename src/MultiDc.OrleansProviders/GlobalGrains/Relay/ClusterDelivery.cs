@@ -3,6 +3,7 @@ using Microsoft.Extensions.Options;
 using MultiDc.Client.Hosting;
 using MultiDc.OrleansProviders.GlobalGrains.Core;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
+using MultiDc.OrleansProviders.GlobalGrains.Health;
 using MultiDc.OrleansProviders.OrleansInternals;
 using Orleans.CodeGeneration;
 using Orleans.Configuration;
@@ -160,9 +161,15 @@ internal sealed class ClusterDelivery(IServiceProvider services, Type runtimeTyp
     }
 
     /// <summary>Names the relay's type, because a client that reloads its manifest while the last silo stops cannot resolve it.</summary>
-    public GrainReference RelayFor(GrainId target)
+    public GrainReference RelayFor(GrainId target) => RelayAt(target.GetUniformHashCode() % RelayGrains);
+
+    /// <summary>Asks on the route that a client's calls take.</summary>
+    public async Task<Readiness> AskReadinessAsync(int relay) =>
+        (await Runtime.InvokeMethodAsync<Readiness>(RelayAt(relay), new ReadinessRequest(), InvokeMethodOptions.None))!;
+
+    private GrainReference RelayAt(long number)
     {
-        var key = GrainIdKeyExtensions.CreateIntegerKey(target.GetUniformHashCode() % RelayGrains);
+        var key = GrainIdKeyExtensions.CreateIntegerKey(number);
         return (GrainReference)Grains.GetGrain<IRelayGrain>(GrainId.Create(GrainType.Create(RelayGrain.TypeName), key));
     }
 

@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Client.Hosting;
 using MultiDc.Client.OrleansInternals;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
+using MultiDc.OrleansProviders.GlobalGrains.Health;
 using MultiDc.OrleansProviders.OrleansInternals;
 using Orleans.CodeGeneration;
 using Orleans.Metadata;
@@ -60,6 +61,12 @@ internal sealed class IncomingFilter(IServiceProvider services) : IIncomingGrain
         {
             RequireOriginal(isFromClient ? envelope : envelope.Inner);
             IncomingCalls.ShowRequest(context, envelope.Inner);
+        }
+
+        if (context.Request is ReadinessRequest)
+        {
+            context.Response = Response.FromResult(Readiness.OfSilo(services.GetRequiredService<LocalSilo>().State));
+            return Task.CompletedTask;
         }
 
         if (context.Grain is HandoverGrain || StreamGrains.IsProgressQuestion(context.Request))

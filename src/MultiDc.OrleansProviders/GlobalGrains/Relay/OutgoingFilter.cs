@@ -61,7 +61,7 @@ internal sealed class OutgoingFilter(IServiceProvider services, MessagingOptions
         // A cancellation names a message of this cluster.
         if (!IsGlobal(target.Type) || OrleansRuntime.IsCancellation(context))
         {
-            return context.Invoke();
+            return isSilo && ApplicationClusters.DestinationOf(context) is { } named ? CallInAsync(named, context) : context.Invoke();
         }
 
         if (isSilo)
@@ -107,6 +107,13 @@ internal sealed class OutgoingFilter(IServiceProvider services, MessagingOptions
         var type = context.TargetId.Type;
         var hasOneActivation = IsGlobal(type) && !Silo.View.Settings.IsOff(type);
         return hasOneActivation || !StreamGrains.IsDelivery(context.Request) ? null : cluster;
+    }
+
+    private Task CallInAsync(string cluster, IOutgoingGrainCallContext context)
+    {
+        var call = Describe(context, context.Request.GetCancellationToken());
+        call.Cluster = cluster;
+        return RelayAsync(context, call);
     }
 
     // The mark passes through grains that are not being switched, such as stateless workers.

@@ -43,7 +43,7 @@ internal sealed class RelayedCall
     [Id(6)]
     public string? Successor { get; init; }
 
-    /// <summary>If set, the call delivers the events of a stream to a grain of this cluster that is not global.</summary>
+    /// <summary>If set, the call goes to a grain of this cluster that is not global, such as a stream's consumer.</summary>
     [Id(7)]
     public string? Cluster { get; set; }
 
