@@ -47,6 +47,8 @@
     href: develop/migration.md
   - name: ASP.NET Core
     href: develop/aspnetcore.md
+  - name: SignalR
+    href: develop/signalr.md
   - name: Hosting
     href: develop/hosting.md
   - name: Connecting

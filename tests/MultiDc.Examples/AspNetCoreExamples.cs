@@ -55,6 +55,13 @@ internal static class AspNetCoreExamples
         #endregion
     }
 
+    public static void Backplane(WebApplicationBuilder builder)
+    {
+        #region Backplane
+        builder.Services.AddSignalR().AddMultiDc();
+        #endregion
+    }
+
     private sealed class Mailer : BackgroundService
     {
         protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.Delay(Timeout.Infinite, stoppingToken);

@@ -16,6 +16,7 @@ public sealed partial class CodeBlockTests
         "tests/MultiDc.Examples/ApplicationExamples.cs",
         "tests/MultiDc.Examples/IProductGrain.cs",
         "tests/MultiDc.Orleans.Tests/OrleansPage.cs",
+        "tests/MultiDc.SignalR.Tests/PageExamples.cs",
         "tests/MultiDc.Host.Tests/Backups/BackupPageTests.cs",
         "tests/MultiDc.Host.Tests/Examples/ReadmeHostingExamples.cs",
         "tests/MultiDc.Host.Tests/Examples/RegistersPageTests.cs",
