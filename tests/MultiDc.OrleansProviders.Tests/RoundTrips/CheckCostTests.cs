@@ -21,7 +21,11 @@ public sealed class CheckCostTests(ITestOutputHelper output) : ProviderTests
         var binary = StateSerializer.For(services, new() { GrainStorageSerializer = orleans, StateFormat = GrainStateFormat.Binary });
         var order = new Order { Lines = [.. Enumerable.Range(1, lines).Select(NewLine)] };
         var signed = new Order { Lines = order.Lines, Signature = new byte[] { 1, 2 } };
-        Cost[] costs = [new("Orleans", orleans, order), new("JSON", json, order), new("Binary", binary, order), new("Exact", json, signed)];
+        Cost[] costs =
+        [
+            Cost.Of("Orleans", orleans, order), Cost.Of("JSON", json, order), Cost.Of("Binary", binary, order),
+            Cost.Of("Exact", json, signed), Cost.Of("Plain JSON", json, new PlainOrder { Lines = order.Lines }),
+        ];
         for (var round = -Rounds; round < Rounds; round++)
         {
             foreach (var cost in costs)
@@ -34,19 +38,20 @@ public sealed class CheckCostTests(ITestOutputHelper output) : ProviderTests
         foreach (var cost in costs)
         {
             output.WriteLine(
-                $"{cost.Name}: {cost.Serializer.Serialize(cost.State).ToMemory().Length} bytes stored, "
+                $"{cost.Name}: {cost.Write().Length} bytes stored, "
                 + $"{cost.Bytes / (Rounds * writesOfRound)} allocated, {cost.Time / costs[0].Time:0.00} times the processor time");
         }
 
         Assert.InRange(costs[1].Bytes, 1, 4 * costs[0].Bytes);
         Assert.InRange(costs[2].Bytes, 1, costs[1].Bytes / 2);
+        Assert.InRange(costs[4].Bytes, 1, 1.5 * costs[0].Bytes);
 
         void Measure(Cost cost)
         {
             var (bytes, time) = (GC.GetAllocatedBytesForCurrentThread(), Environment.CpuUsage.TotalTime);
             for (var i = 0; i < writesOfRound; i++)
             {
-                cost.Serializer.Serialize(cost.State);
+                cost.Write();
             }
 
             cost.Bytes += GC.GetAllocatedBytesForCurrentThread() - bytes;
@@ -67,6 +72,12 @@ public sealed class CheckCostTests(ITestOutputHelper output) : ProviderTests
         public ReadOnlyMemory<byte>? Signature { get; set; }
     }
 
+    // The other order is checked, because the type of its signature is not plain.
+    internal sealed class PlainOrder
+    {
+        public List<Line> Lines { get; set; } = [];
+    }
+
     [GenerateSerializer]
     internal sealed class Line
     {
@@ -83,10 +94,12 @@ public sealed class CheckCostTests(ITestOutputHelper output) : ProviderTests
         public List<string> Tags { get; set; } = [];
     }
 
-    private sealed record Cost(string Name, IGrainStorageSerializer Serializer, Order State)
+    private sealed record Cost(string Name, Func<BinaryData> Write)
     {
         public long Bytes { get; set; }
 
         public TimeSpan Time { get; set; }
+
+        public static Cost Of<T>(string name, IGrainStorageSerializer serializer, T state) => new(name, () => serializer.Serialize(state));
     }
 }

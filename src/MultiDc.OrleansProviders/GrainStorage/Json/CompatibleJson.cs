@@ -2,6 +2,7 @@ using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.OrleansProviders.GrainStorage.Serialization;
 using MultiDc.OrleansProviders.GrainStorage.Serialization.Checks;
+using MultiDc.OrleansProviders.GrainStorage.Serialization.Plain;
 using MultiDc.OrleansProviders.GrainStorage.Serialization.Shapes;
 using MultiDc.OrleansProviders.GrainStorage.Serialization.Versions;
 using Newtonsoft.Json;
@@ -51,7 +52,11 @@ internal sealed class CompatibleJson
         readingFormat1 = new(settings) { ContractResolver = new UnknownJson.ReportingResolver() };
         reading = new(complete) { ContractResolver = new ReadingResolver(shapes, runsCallbacks: true) };
         readingWithoutCallbacks = new(complete) { ContractResolver = new ReadingResolver(shapes, runsCallbacks: false) };
+        Plain = new(shapes, types, sample => ReadsBack(sample, sample.GetType()));
     }
+
+    /// <summary>The states that a write does not read back.</summary>
+    public PlainStates Plain { get; }
 
     /// <summary>True if the serializer is Orleans' default, and the application has not changed how it treats members.</summary>
     public static bool CanReplace(IServiceProvider services, IGrainStorageSerializer configured, JsonSerializerSettings settings)
@@ -92,6 +97,10 @@ internal sealed class CompatibleJson
         return withHidden.IsBetterThan(visible) ? withHidden : visible;
     }
 
+    /// <summary>True if the check finds no difference. It also checks a plain state.</summary>
+    public bool ReadsBack(object? state, Type type) =>
+        Write(state, type, new(shapes), includesHidden: false, trustsPlain: false).HasNothing(Severity.Expected);
+
     public object? Read(ReadOnlyMemory<byte> content, Type type, StateRead read) =>
         Read(content, new Target(type, content.Span is [CompleteMark, ..] ? reading : readingFormat1, read.Enums), read);
 
@@ -116,7 +125,7 @@ internal sealed class CompatibleJson
 
     private static bool IsHidden(StateMember member) => member is { Property: null, Role: MemberRole.Data };
 
-    private Attempt Write(object? state, Type type, StateWrite write, bool includesHidden)
+    private Attempt Write(object? state, Type type, StateWrite write, bool includesHidden, bool trustsPlain = true)
     {
         using var call = new JsonCall(shapes) { Write = write };
 
@@ -124,6 +133,11 @@ internal sealed class CompatibleJson
         if (Contracts.TryGet(() => Serialize(state, type, writing[(includesHidden, write.HasUnknown)], call)) is not byte[] content)
         {
             return new(null, []);
+        }
+
+        if (trustsPlain && !write.HasUnknown && Plain.Includes(state, type))
+        {
+            return new(content, []);
         }
 
         var differences = (List<Difference>?)Contracts.TryGet(() => ReadBack.Check(
