@@ -41,6 +41,8 @@
     href: develop/cached-reads.md
   - name: Queries
     href: develop/queries.md
+  - name: Deadlines
+    href: develop/deadlines.md
   - name: Streams
     href: develop/streams.md
   - name: Migrate from Redis or ADO.NET

@@ -14,6 +14,9 @@ internal enum OrleansKeyKind
     /// <summary>It comes back with its grain's state, but not beside a newer one.</summary>
     Reminder,
 
+    /// <summary>It is restored like a reminder. Its mark is an ordinary key, because silos discard those that have no deadline.</summary>
+    Deadline,
+
     /// <summary>Says that a state or reminder was copied from another provider. It comes back with its grain's state.</summary>
     CopyMark,
 
@@ -42,7 +45,7 @@ internal readonly record struct OrleansKey(OrleansKeyKind Kind, string Applicati
     public bool IsOfStreams => Kind is OrleansKeyKind.Subscription or OrleansKeyKind.OutboxEntry or OrleansKeyKind.Stream;
 
     /// <summary>True if an active grain or stream has read the key, and would not notice its change.</summary>
-    public bool IsOfGrain => Kind is OrleansKeyKind.State or OrleansKeyKind.Reminder || IsOfStreams;
+    public bool IsOfGrain => Kind is OrleansKeyKind.State or OrleansKeyKind.Reminder or OrleansKeyKind.Deadline || IsOfStreams;
 
     public static OrleansKey Of(BackupEntry entry) => Of(entry.Key.Span, entry.Value.GetValueOrDefault().Span);
 
@@ -92,6 +95,7 @@ internal readonly record struct OrleansKey(OrleansKeyKind Kind, string Applicati
         [_, "index", "audits", _, _] when isVersion1 => OrleansKeyKind.Owned,
         [_, "state", ['{', ..], _, ..] => OrleansKeyKind.State,
         [_, "reminders", { Length: 8 }, ['{', ..], _, ..] => OrleansKeyKind.Reminder,
+        [_, "deadlines", ['{', ..], _, ..] when isJson => OrleansKeyKind.Deadline,
         [_, "copied", ['{', ..], _, ..] => OrleansKeyKind.CopyMark,
         [_, "streams", "heads", ['{', ..], .., not ""] when isJson => OrleansKeyKind.Subscription,
         [_, "streams", "outbox", _, ..] when isJson => OrleansKeyKind.OutboxEntry,

@@ -1,4 +1,4 @@
-using System.Runtime.CompilerServices;
+using MultiDc.OrleansProviders;
 using MultiDc.OrleansStreams.Provider;
 using Orleans.Core;
 using Orleans.Providers.Streams.Common;
@@ -31,15 +31,8 @@ public static class MultiDcStreams
     /// <exception cref="InvalidOperationException">The caller is not a grain with state in the keyspace of streams.</exception>
     public static Task WriteStateAsync(this IStorage storage, Action change, params IEnumerable<OutboxEvent> events)
     {
-        ArgumentNullException.ThrowIfNull(storage);
-        ArgumentNullException.ThrowIfNull(change);
         ArgumentNullException.ThrowIfNull(events);
-        if (change.Method.IsDefined(typeof(AsyncStateMachineAttribute), inherit: false))
-        {
-            throw new ArgumentException("The change must not be async, because the write would not wait for it.", nameof(change));
-        }
-
-        return OutboxAccess.WriteAsync(storage, change, [.. events]);
+        return StateWriteExtensions.WriteStateAsync(storage, change, events);
     }
 
     /// <summary>

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Client;
+using MultiDc.OrleansProviders.Deadlines.Runtime;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
 using MultiDc.TestingHost.Cluster;
 
@@ -17,8 +18,9 @@ public sealed class TestApplication
 
     internal TestApplication(MultiDcTestCluster cluster, string name, Action<ISiloBuilder>? configure, Func<IMultiDcClient> observer)
     {
-        silos = cluster.Options.Datacenters.Except(cluster.Options.Witnesses)
-            .ToDictionary(static datacenter => datacenter, datacenter => new ApplicationSilo(cluster, name, datacenter, configure));
+        var deadlines = new DeadlineClock(TimeProvider.System);
+        silos = cluster.Options.Datacenters.Except(cluster.Options.Witnesses).ToDictionary(
+            static datacenter => datacenter, datacenter => new ApplicationSilo(cluster, name, datacenter, deadlines, configure));
         this.observer = observer;
         orders = () => new(observer().Keyspace(silos.Values.First().Keyspace), name);
     }
@@ -40,6 +42,15 @@ public sealed class TestApplication
     /// <inheritdoc cref="TestStreams.WaitForDeliveryAsync"/>
     public Task WaitForStreamsAsync(bool ignoreAbsent = false, TimeSpan? timeout = null) =>
         TestStreams.WaitAsync(Silos.FirstOrDefault(static silo => silo.IsUp)?.Services, observer(), ignoreAbsent, timeout);
+
+    /// <summary>
+    /// Advances the clock of deadlines in all datacenters, and waits until all that are then due have run. Other clocks do not change.
+    /// </summary>
+    /// <param name="by">How far to advance. Zero only waits.</param>
+    /// <param name="timeout">Default: 2 minutes.</param>
+    /// <exception cref="TimeoutException">A deadline is still due, perhaps because its handler throws. The message names it.</exception>
+    public Task AdvanceDeadlinesAsync(TimeSpan by, TimeSpan? timeout = null) => TestDeadlines.AdvanceAsync(
+        [.. Silos.Where(static silo => silo.IsUp).Select(static silo => silo.Services)], observer(), by, timeout);
 
     /// <summary>Deactivates the global grains of a datacenter, and keeps new ones away until <see cref="OpenAsync"/>.</summary>
     public async Task DrainAsync(string datacenter)

@@ -63,9 +63,10 @@ internal sealed class GrainKeys(BackupWork work, string keyspace)
     public async Task<bool?> TryWriteAsync(WriteOperation operation, KeyValueEntry? read, CancellationToken cancellationToken)
     {
         var isUnchanged = Compare.ModifyRevision(operation.Key, CompareRelation.Equal, read?.ModifyRevision ?? default);
+        WriteOperation[] steps = DeadlineMarks.For(operation) is { } mark ? [operation, mark] : [operation];
         try
         {
-            return (await live.BatchAsync([isUnchanged], [operation], cancellationToken).ConfigureAwait(false)).Succeeded;
+            return (await live.BatchAsync([isUnchanged], steps, cancellationToken).ConfigureAwait(false)).Succeeded;
         }
         catch (MultiDcRejectedException refusal) when (refusal.Reason == RejectionReason.AccessDenied)
         {

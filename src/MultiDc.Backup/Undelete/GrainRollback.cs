@@ -14,18 +14,20 @@ internal sealed record GrainRollbackRequest(string States, string Reminders, str
     public GrainKeyType KeyType { get; init; }
 
     public StoredGrain Grain => new(States.Split('/')[0], OrleansKey.GrainOf(States)) { KeyType = KeyType };
+
+    public string Deadlines => $"{Grain.Application}/deadlines/{{{Grain.Id}}}/";
 }
 
 /// <summary>The keys that a rollback has changed, or would change in a dry run.</summary>
 internal sealed record GrainRollbackResult(string NameInBackup, string Name, List<byte[]> Written, List<byte[]> Deleted);
 
 /// <summary>
-/// Makes the states, reminders and copy marks of one grain what they are in a backup, while the grain is held. Each write requires its key
-/// to be as it was read, and an interrupted rollback can be repeated.
+/// Makes the states, reminders, deadlines and copy marks of one grain what they are in a backup, while the grain is held. Each write
+/// requires its key to be as it was read, and an interrupted rollback can be repeated.
 /// </summary>
 internal sealed class GrainRollback(BackupWork work, BackupManifest manifest, GrainRollbackRequest request)
 {
-    private string[] Prefixes => [request.States, request.CopyMarks, request.Reminders];
+    private string[] Prefixes => [request.States, request.CopyMarks, request.Reminders, request.Deadlines];
 
     /// <summary>Returns those of the chosen keyspaces that have states or reminders of an application.</summary>
     /// <exception cref="BackupException">There is none.</exception>
@@ -62,7 +64,8 @@ internal sealed class GrainRollback(BackupWork work, BackupManifest manifest, Gr
 
     // The parts of a large state have no header of their own.
     private static bool IsOfGrain(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => LargeGrainState.StateOf(key) is not null
-        || OrleansKey.Of(key, value).Kind is OrleansKeyKind.State or OrleansKeyKind.Reminder or OrleansKeyKind.CopyMark;
+        || OrleansKey.Of(key, value).Kind
+            is OrleansKeyKind.State or OrleansKeyKind.Reminder or OrleansKeyKind.Deadline or OrleansKeyKind.CopyMark;
 
     private static bool IsPart(ReadOnlyMemory<byte> key) => LargeGrainState.StateOf(key.Span) is not null;
 

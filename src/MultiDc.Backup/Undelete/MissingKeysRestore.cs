@@ -22,6 +22,7 @@ internal sealed class MissingKeysRestore(
     // A large state sorts before its parts, but is written after them, so that no grain reads an incomplete state.
     private readonly Dictionary<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> largeStates = new(KeyEquality.Instance);
     private readonly List<BackupEntry> reminders = [];
+    private readonly List<BackupEntry> deadlines = [];
     private long bytes;
     private long streamKeys;
 
@@ -33,6 +34,9 @@ internal sealed class MissingKeysRestore(
         await WriteAsync(FindMissingAsync(cancellationToken), cancellationToken).ConfigureAwait(false);
         await WriteAsync(FindCompleteStatesAsync(cancellationToken), cancellationToken).ConfigureAwait(false);
         await WriteAsync(FindDueRemindersAsync(cancellationToken), cancellationToken).ConfigureAwait(false);
+        var due = await grains.SelectRemindersAsync(deadlines, cancellationToken).ConfigureAwait(false);
+        result.Skipped += deadlines.Count - due.Count;
+        result.Written += await grains.WriteAllAsync(due, cancellationToken).ConfigureAwait(false);
         result.Written += await grains.CompleteAsync(cancellationToken).ConfigureAwait(false);
 
         // If a hold has lapsed, a grain may have loaded its state before that was back.
@@ -66,7 +70,7 @@ internal sealed class MissingKeysRestore(
         var affected = new Dictionary<StoredGrain, bool>();
         foreach (var entries in request.DryRun is null && !keyspace.HasRegisters ? request.Read(work.Folder, backup) : [])
         {
-            var ofGrains = Array.FindAll(entries, static entry => IsStateOrReminder(entry));
+            var ofGrains = Array.FindAll(entries, static entry => NeedsHold(entry));
             var absent = ofGrains is []
                 ? []
                 : await FindAbsentAsync([.. ofGrains.Select(static entry => entry.Key)], cancellationToken).ConfigureAwait(false);
@@ -83,8 +87,9 @@ internal sealed class MissingKeysRestore(
                 [.. application.Select(static one => one.Key.Id)],
                 application.Where(static one => one.Value).Select(static one => one.Key.Id)));
 
-        static bool IsStateOrReminder(BackupEntry entry) =>
-            OrleansKey.Of(entry).Kind is OrleansKeyKind.State or OrleansKeyKind.Reminder && LargeGrainState.StateOf(entry.Key.Span) is null;
+        static bool NeedsHold(BackupEntry entry) =>
+            OrleansKey.Of(entry).Kind is OrleansKeyKind.State or OrleansKeyKind.Reminder or OrleansKeyKind.Deadline
+            && LargeGrainState.StateOf(entry.Key.Span) is null;
     }
 
     private bool IsOfRunningProcess(BackupEntry entry) => keyspace.Purpose == KeyspacePurpose.Membership || ofProcesses.WasHeld(entry)
@@ -157,6 +162,10 @@ internal sealed class MissingKeysRestore(
                 else if (OrleansKey.Of(entry).Kind == OrleansKeyKind.Reminder)
                 {
                     reminders.Add(entry with { Key = entry.Key.ToArray(), Value = entry.Value!.Value.ToArray() });
+                }
+                else if (OrleansKey.Of(entry).Kind == OrleansKeyKind.Deadline)
+                {
+                    deadlines.Add(entry with { Key = entry.Key.ToArray(), Value = entry.Value!.Value.ToArray() });
                 }
                 else if (LargeGrainState.PartsOf(entry.Key.Span, entry.Value!.Value.Span).Length > 0)
                 {

@@ -6,6 +6,7 @@ namespace MultiDc.Backup.Undelete;
 /// <summary>
 /// Keeps each grain whole while missing keys are restored. Its reminders and copy marks come back with its state, even if they are outside
 /// the prefix. A reminder does not come back beside a state that has changed since the backup, because the grain has probably finished it.
+/// Deadlines follow the rules of reminders.
 /// </summary>
 internal sealed class RestoredGrains(
     BackupWork work, BackupManifest manifest, KeyspaceBackup backup, KeyspaceDescriptor keyspace, MissingKeysRequest request)
@@ -61,14 +62,10 @@ internal sealed class RestoredGrains(
         foreach (var application in grains.GroupBy(static one => one.Key.Application))
         {
             var reminders = await FindMissingOutsidePrefixAsync($"{application.Key}/reminders/", cancellationToken).ConfigureAwait(false);
-            var due = await SelectRemindersAsync(reminders, cancellationToken).ConfigureAwait(false);
+            var deadlines = await FindMissingOutsidePrefixAsync($"{application.Key}/deadlines/", cancellationToken).ConfigureAwait(false);
+            var due = await SelectRemindersAsync([.. reminders, .. deadlines], cancellationToken).ConfigureAwait(false);
             var marks = await FindMissingOutsidePrefixAsync($"{application.Key}/copied/", cancellationToken).ConfigureAwait(false);
-            foreach (var some in due.Concat(marks).Chunk(KeysAtOnce))
-            {
-                var results = await Task.WhenAll(some.Select(entry => WriteAsync(entry, cancellationToken))).ConfigureAwait(false);
-                written += results.Count(static isWritten => isWritten);
-            }
-
+            written += await WriteAllAsync(due.Concat(marks), cancellationToken).ConfigureAwait(false);
             if (application.Where(static one => one.Value).Select(static one => one.Key.Id).ToHashSet() is { Count: > 0 } restored)
             {
                 await warnings.AddForRestoredAsync(application.Key, restored, cancellationToken).ConfigureAwait(false);
@@ -76,6 +73,19 @@ internal sealed class RestoredGrains(
         }
 
         warnings.End();
+        return written;
+    }
+
+    /// <summary>Writes the keys that are still missing, and each deadline atomically with its mark. Returns their number.</summary>
+    public async Task<long> WriteAllAsync(IEnumerable<BackupEntry> entries, CancellationToken cancellationToken)
+    {
+        var written = 0L;
+        foreach (var some in entries.Chunk(KeysAtOnce))
+        {
+            var results = await Task.WhenAll(some.Select(entry => WriteAsync(entry, cancellationToken))).ConfigureAwait(false);
+            written += results.Count(static isWritten => isWritten);
+        }
+
         return written;
     }
 
@@ -97,7 +107,8 @@ internal sealed class RestoredGrains(
 
     private bool ComesBack(BackupEntry reminder, LiveState state)
     {
-        var name = $"reminder {Shown.Quoted(reminder.Key.Span)}";
+        var isDeadline = OrleansKey.Of(reminder).Kind == OrleansKeyKind.Deadline;
+        var name = $"{(isDeadline ? "deadline" : "reminder")} {Shown.Quoted(reminder.Key.Span)}";
         if (!IsInPrefix(reminder) && !IsOfRestoredGrain(reminder))
         {
             if (state == LiveState.AsInBackup)
@@ -118,7 +129,8 @@ internal sealed class RestoredGrains(
 
         if (state == LiveState.Unreadable || !IsOfRestoredGrain(reminder))
         {
-            warnings.Add($"{name} comes back without a restore of its grain's state. If the grain had finished it, it ticks again");
+            warnings.Add($"{name} comes back without a restore of its grain's state. If the grain had finished it, it "
+                + $"{(isDeadline ? "runs" : "ticks")} again");
         }
 
         return true;

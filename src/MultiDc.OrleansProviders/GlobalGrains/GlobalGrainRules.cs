@@ -79,6 +79,7 @@ internal sealed class GlobalGrainRules(IServiceProvider services) : IGlobalGrain
         return new(global, NamesOf(static one => !GlobalTypes.IsGlobal(one)), Skipped: [], versions)
         {
             Streams = options.StreamProviders.Count > 0 ? [.. options.StreamProviders] : null,
+            Deadlines = FindDeadlineTypes(),
             Keyspaces = new StoredPlaces(services).FindTypesByKeyspace(except: global),
         };
 
@@ -87,6 +88,17 @@ internal sealed class GlobalGrainRules(IServiceProvider services) : IGlobalGrain
             .. manifest.Grains.Where(one => isWanted(one.Value) && GlobalTypes.IsOfApplication(ClassOf(one.Key)))
                 .Select(static one => $"{one.Key}").Order(StringComparer.Ordinal),
         ];
+    }
+
+    /// <summary>The global types that handle deadlines. Null if there are none.</summary>
+    public string[]? FindDeadlineTypes()
+    {
+        string[] types =
+        [
+            .. manifests.LocalGrainManifest.Grains.Where(one => GlobalTypes.IsGlobal(one.Value) && HasDeadlines(ClassOf(one.Key)))
+                .Select(static one => $"{one.Key}").Order(StringComparer.Ordinal),
+        ];
+        return types is [] ? null : types;
     }
 
     public string[] FindTransactionalTypes() =>
@@ -128,6 +140,8 @@ internal sealed class GlobalGrainRules(IServiceProvider services) : IGlobalGrain
 
     private static bool HasTransactions(Type grain) => ParametersOf(grain).Any(OrleansTypes.IsOfTransactions);
 
+    private static bool HasDeadlines(Type grain) => grain.IsAssignableTo(typeof(IDeadlineHandler));
+
     private Type ClassOf(GrainType type) => states.AllClasses[type];
 
     private IEnumerable<string> FindClassProblems()
@@ -146,6 +160,11 @@ internal sealed class GlobalGrainRules(IServiceProvider services) : IGlobalGrain
     {
         if (!GlobalTypes.IsGlobal(properties))
         {
+            if (HasDeadlines(grain))
+            {
+                return "handles deadlines, but is not global. A deadline could run in each cluster. Make it global, or use reminders.";
+            }
+
             return HasTransactions(grain)
                 ? "has transactional state, but is not global. A transaction could commit at another cluster's activation. Make it global."
                 : null;
@@ -155,7 +174,7 @@ internal sealed class GlobalGrainRules(IServiceProvider services) : IGlobalGrain
         if (grain.GetInterfaces().Concat(ParametersOf(grain)).Any(OrleansTypes.IsOfDurableJobs))
         {
             return "is global, and uses Orleans' durable jobs, which are lost with their cluster. "
-                + "Use reminders, or mark the class [ClusterGrain].";
+                + "Use deadlines or reminders, or mark the class [ClusterGrain].";
         }
 
         const string OrAccept = "or set AllowUnfencedState if all clusters share that place.";

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Reflection;
+using MultiDc.OrleansProviders.Deadlines.Hosting;
 using MultiDc.OrleansProviders.OrleansInternals;
 using Orleans.Concurrency;
 using Orleans.Serialization.Invocation;
@@ -11,7 +12,7 @@ internal enum MethodKind
 {
     Changing,
 
-    /// <summary>A tick of a timer or reminder. It may change the grain, but says nothing about where its callers are.</summary>
+    /// <summary>A timer, reminder or deadline. It may change the grain, but says nothing about where its callers are.</summary>
     Tick,
 
     ReadOnly,
@@ -102,7 +103,8 @@ internal static class GrainMethods
             return IsMarked(method) && HasOneResult(method) ? MethodKind.CachedRead : MethodKind.ReadOnly;
         }
 
-        var isTick = method.DeclaringType is { } type && (type == typeof(IRemindable) || OrleansRuntime.TimerInvoker.Is(type));
+        var isTick = method.DeclaringType is { } type
+            && (type == typeof(IRemindable) || type == typeof(IDeadlineExtension) || OrleansRuntime.TimerInvoker.Is(type));
         return isTick ? MethodKind.Tick : MethodKind.Changing;
     }
 }

@@ -85,6 +85,7 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
             var former = grainState.ETag;
             Fill(grainState, ActivationOf(grainId), key, etag, stored?.Content ?? default);
             outboxes.Of<T>(ActivationOf(grainId))?.OnRead(key);
+            outboxes.DeadlinesOf(ActivationOf(grainId))?.OnRead(key);
             IndexWriterOf(stateName, grainId)?.OnRead(etag, grainState.RecordExists ? grainState.State : null);
             if (journal?.MayGoOn(etag, grainState.State!, options.MergeJournals) == false)
             {
@@ -138,6 +139,7 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
         catch (Exception)
         {
             outboxes.Of<T>(ActivationOf(grainId))?.OnWriteFailed(key);
+            outboxes.DeadlinesOf(ActivationOf(grainId))?.OnWriteFailed(key);
             throw;
         }
     }
@@ -152,7 +154,12 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
         };
         var cleared = await ChangePlainAsync<T>(stateName, grainId, change, grainState.ETag, cancellationToken);
         Fill(grainState, ActivationOf(grainId), change.Key, cleared, default);
+        outboxes.DeadlinesOf(ActivationOf(grainId))?.OnRead(change.Key);
     }
+
+    /// <summary>The key of a state. Null if this storage is not where the deadlines are.</summary>
+    public string? FindKeyForDeadlines(GrainId grainId, string stateName) =>
+        outboxes.TakesDeadlines ? connection.Keys.State(grainId, stateName) : null;
 
     /// <summary>Stores a copied state, unless its key has changed or it has a mark. The mark keeps a cleared state away.</summary>
     public async Task<bool> ImportAsync(
@@ -228,8 +235,14 @@ internal sealed class MultiDcGrainStorage : IGrainStorage, ILifecycleParticipant
         }
     }
 
-    // Neither a journal nor a transactional state.
+    // Neither a journal nor a transactional state. The deadlines are taken in the turn that has serialized it.
     private Task<StateETag> ChangePlainAsync<T>(
+        string stateName, GrainId grain, StateChange change, string? etag, CancellationToken cancellation) =>
+        outboxes.DeadlinesOf(ActivationOf(grain)) is { } deadlines
+            ? deadlines.WriteAsync(change, withDeadlines => ChangeWithIndexesAsync<T>(stateName, grain, withDeadlines, etag, cancellation))
+            : ChangeWithIndexesAsync<T>(stateName, grain, change, etag, cancellation);
+
+    private Task<StateETag> ChangeWithIndexesAsync<T>(
         string stateName, GrainId grain, StateChange change, string? etag, CancellationToken cancellation) =>
         IndexWriterOf(stateName, grain) is { } indexes
             ? indexes.WriteAsync(change, withEntries => ChangeWithOutboxAsync<T>(grain, withEntries, etag, cancellation))

@@ -1,23 +1,24 @@
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.OrleansProviders.GlobalGrains;
+using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.OrleansInternals;
 using MultiDc.OrleansProviders.Shared;
 
 namespace MultiDc.OrleansProviders.GrainStorage;
 
-/// <summary>The stream events that an activation publishes with its next write. MultiDc.OrleansStreams implements it.</summary>
+/// <summary>The stream events or the deadlines that an activation stores with its next write.</summary>
 internal interface IStateOutbox
 {
-    /// <summary>True if events wait for a write, or a write has failed.</summary>
+    /// <summary>True if something waits for a write, or a write has failed.</summary>
     bool HasUnsavedChanges { get; }
 
-    /// <summary>A state was read again, so the changes that the waiting events describe are gone.</summary>
+    /// <summary>A state was read again, so the changes that belong to the waiting entries are gone.</summary>
     void OnRead(string stateKey);
 
     /// <summary>A write has failed, possibly before it reached <see cref="WriteAsync"/>.</summary>
     void OnWriteFailed(string stateKey);
 
-    /// <summary>Adds the waiting events to a change, and writes it. It takes them before its first await.</summary>
+    /// <summary>Adds the waiting entries to a change, and writes it. It takes them before its first await.</summary>
     Task<StateETag> WriteAsync(StateChange change, Func<StateChange, Task<StateETag>> write);
 }
 
@@ -28,10 +29,15 @@ internal delegate IStateOutbox StateOutboxFactory(IGrainContext activation);
 internal sealed class StateOutboxes(IServiceProvider services, MultiDcStorageOptions storage)
 {
     private readonly Lazy<StateOutboxFactory?> factory = new(() =>
-        services.GetService<OwnershipOptions>() is { } place && place.SharesKeysWith(storage, services)
-        && new ProviderConnection(services, place).Client == new ProviderConnection(services, storage).Client
-            ? services.GetService<StateOutboxFactory>()
-            : null);
+        SharesPlace(services, storage) ? services.GetService<StateOutboxFactory>() : null);
+
+    private readonly Lazy<bool> takesDeadlines = new(() => SharesPlace(services, storage));
+
+    public bool TakesDeadlines => takesDeadlines.Value;
+
+    /// <summary>Null until the activation first uses a deadline.</summary>
+    public IStateOutbox? DeadlinesOf(IGrainContext? activation) =>
+        activation?.GetComponent<Ownership>()?.Deadlines is { } deadlines && TakesDeadlines ? deadlines : null;
 
     public IStateOutbox? Of<TState>(IGrainContext? activation) => Of(typeof(TState), activation);
 
@@ -52,4 +58,8 @@ internal sealed class StateOutboxes(IServiceProvider services, MultiDcStorageOpt
 
         return outbox;
     }
+
+    private static bool SharesPlace(IServiceProvider services, MultiDcStorageOptions storage) =>
+        services.GetService<OwnershipOptions>() is { } place && place.SharesKeysWith(storage, services)
+        && new ProviderConnection(services, place).Client == new ProviderConnection(services, storage).Client;
 }

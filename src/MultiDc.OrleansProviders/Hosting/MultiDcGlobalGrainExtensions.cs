@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using MultiDc.OrleansProviders;
+using MultiDc.OrleansProviders.Deadlines.Hosting;
 using MultiDc.OrleansProviders.GlobalGrains;
 using MultiDc.OrleansProviders.GlobalGrains.Caching;
 using MultiDc.OrleansProviders.GlobalGrains.Following;
@@ -110,6 +111,7 @@ public static class MultiDcGlobalGrainExtensions
             .AddSingleton<IRelayListener>(static provider => provider.GetRequiredService<RelayListener>())
             .AddSingleton<IGlobalGrainRules>(static provider => provider.GetRequiredService<GlobalGrainRules>())
             .AddSingleton<MigrationProbe>(OrleansRuntime.IsMigrating);
+        services.AddDeadlines();
 
         // It comes first, so that the application's own setting wins.
         if (OrleansTransactions.Options is { Exists: true, Type: var type })

@@ -26,7 +26,9 @@ internal static class OrleansActivations
     private static readonly NamedMember NewDelay =
         Package.Declare($"{ActivationName}+Command+Delay").Method(ConstructorInfo.ConstructorName, typeof(TimeSpan));
 
-    private static readonly NamedMember SharedOfState = Package.Declare(typeof(StateStorageBridge<>).FullName!).Value<object>("_shared");
+    private static readonly NamedType State = Package.Declare(typeof(StateStorageBridge<>).FullName!);
+    private static readonly NamedMember SharedOfState = State.Value<object>("_shared");
+    private static readonly NamedMember GrainOfState = State.Value<IGrainContext>("_grainContext");
     private static readonly NamedType Shared = Package.Declare("Orleans.Core.StateStorageBridgeShared`1");
     private static readonly NamedMember StateName = Shared.Value<string>("Name");
     private static readonly NamedMember StateStorage = Shared.Value<IGrainStorage>("Store");
@@ -70,7 +72,11 @@ internal static class OrleansActivations
     /// <summary>True for Orleans' own implementations of <c>IPersistentState</c>, and of the state of <c>Grain&lt;T&gt;</c>.</summary>
     public static bool IsState(object? value) => value is IStorage && value.GetType().Assembly == Package.Assembly;
 
-    public static (string Name, IGrainStorage Storage) PlaceOf<T>(StateStorageBridge<T> state)
+    /// <summary>Null unless the state is Orleans' own.</summary>
+    public static IGrainContext? GrainOf(IStorage state) => IsState(state) ? GrainOfState.Get<IGrainContext>(state) : null;
+
+    /// <summary>The state must be Orleans' own.</summary>
+    public static (string Name, IGrainStorage Storage) PlaceOf(IStorage state)
     {
         var shared = SharedOfState.Get<object>(state);
         return (StateName.Get<string>(shared), StateStorage.Get<IGrainStorage>(shared));

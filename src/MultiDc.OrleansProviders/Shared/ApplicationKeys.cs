@@ -40,6 +40,11 @@ internal sealed class ApplicationKeys(string application)
 
     public string AllStreams => $"{application}/streams/";
 
+    public string AllDeadlines => $"{application}/deadlines/";
+
+    /// <summary>The marks of deadlines, which sort by time.</summary>
+    public string AllDue => $"{application}/due/";
+
     /// <summary>The settings of global grains, and what silos report. They share a shard with the silos' locks.</summary>
     public string AllGlobal => $"{application}/global/{{{application}}}/";
 
@@ -79,6 +84,15 @@ internal sealed class ApplicationKeys(string application)
         var grain = new GrainId(new(Unescape(type)), new(Unescape(key)));
         return TagOf(grain) == tag ? grain : null;
     }
+
+    /// <summary>The ID of a grain as in its tag, but never shortened.</summary>
+    public static string TextOf(GrainId grain) => $"{Escape(grain.Type.AsSpan())}/{Escape(grain.Key.AsSpan())}";
+
+    /// <summary>Reverses <see cref="TextOf"/>.</summary>
+    /// <exception cref="OrleansException">The text has no type and key.</exception>
+    public static GrainId ParseGrain(string text) => text.Split('/') is [{ Length: > 0 } type, var key]
+        ? new(new(Unescape(type)), new(Unescape(key)))
+        : throw new OrleansException($"'{text}' is not the ID of a grain.");
 
     public static bool IsShortened(string tag) => tag.Contains("%%", StringComparison.Ordinal);
 
@@ -130,6 +144,8 @@ internal sealed class ApplicationKeys(string application)
     /// <summary>Exists if this reminder must not be copied from another provider any more.</summary>
     public string ReminderCopyMark(GrainId grain, string name) => $"{application}/copied/{{{Part(grain)}}}/reminders/{Part(name)}";
 
+    public string Deadline(GrainId grain, string name) => $"{AllDeadlines}{{{Part(grain)}}}/{Part(name)}";
+
     public string LastTick(GrainId grain, string name) => $"{AllTicks}{{{Part(grain)}}}/{Part(name)}";
 
     public string Cluster(string clusterId) => $"{AllClusters}{{{Part(clusterId)}}}/";
@@ -160,7 +176,7 @@ internal sealed class ApplicationKeys(string application)
     public string Consumer(ImplicitConsumer consumer) =>
         $"{AllConsumers}{Part(consumer.Type)}/{Convert.ToHexStringLower(SHA256.HashData(StoredValue.ToJson(consumer)), 0, 8)}";
 
-    private static string Part(GrainId grain) => Shorten($"{Escape(grain.Type.AsSpan())}/{Escape(grain.Key.AsSpan())}", MaxGrainBytes);
+    private static string Part(GrainId grain) => Shorten(TextOf(grain), MaxGrainBytes);
 
     private static string Part(string name) => Shorten(Escape(Strict.GetBytes(name)), MaxNameBytes);
 

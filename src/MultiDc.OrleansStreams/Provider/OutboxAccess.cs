@@ -1,6 +1,5 @@
 using MultiDc.OrleansStreams.Core;
 using MultiDc.OrleansStreams.Runtime;
-using Orleans.Core;
 
 namespace MultiDc.OrleansStreams.Provider;
 
@@ -24,22 +23,14 @@ internal static class OutboxAccess
         call?.NotePublished(outbox);
     }
 
-    public static async Task WriteAsync(IStorage storage, Action change, OutboxEvent[] events)
+    public static async Task WriteAsync(Func<Task> write, OutboxEvent[] events)
     {
-        if (events.Length == 0)
-        {
-            change();
-            await storage.WriteStateAsync();
-            return;
-        }
-
         var (_, outbox) = Open(events[0].Provider);
         outbox.AddAll(events.Select(Prepare));
         var generation = outbox.Generation;
         try
         {
-            change();
-            await storage.WriteStateAsync();
+            await write();
         }
         catch (Exception) when (outbox.Generation == generation)
         {

@@ -1,10 +1,10 @@
 using MultiDc.Client;
 using MultiDc.OrleansProviders;
+using MultiDc.OrleansProviders.GlobalGrains;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
 using MultiDc.OrleansProviders.Shared;
 using MultiDc.OrleansStreams.Core;
 using MultiDc.OrleansStreams.Storage;
-using MultiDc.Routing;
 
 namespace MultiDc.OrleansStreams.Runtime;
 
@@ -20,11 +20,7 @@ internal sealed class StreamWaker(StreamKeyspace keyspace, StreamCaller caller, 
 {
     private const int CallsAtOnce = 256;
     private const int AbsentStreamsPerScan = 1000;
-    private const int LooksPerRequestCheck = 12;
     private const long LastMinute = 9_999_999_999;
-
-    private static readonly TimeSpan LookPause = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan FirstRetryPause = TimeSpan.FromSeconds(1);
 
     private string? lastAbsent;
     private Revision? lastRequest;
@@ -45,72 +41,23 @@ internal sealed class StreamWaker(StreamKeyspace keyspace, StreamCaller caller, 
             .. view.Silos.Values.Where(silo => view.ClassesOf(silo)?.Streams?.Contains(provider) == true)
                 .OrderBy(view.IsWithdrawn).ThenBy(static silo => silo.Id, StringComparer.Ordinal).Select(static silo => silo.Id),
         ];
-        var withdrawn = view.Silos.Values.Count(view.IsWithdrawn);
-
-        // A status outlives its lease, so their number also reveals a silo that has come and gone between two looks.
-        return silos is [var first, ..] && first == lease
-            ? $"{view.Revision} {view.Silos.Count} {view.Statuses.Count} {withdrawn} {endedHolds} {string.Join(' ', silos)}"
-            : null;
+        return silos is [var first, ..] && first == lease ? ScanLoop.Describe(view, endedHolds, silos) : null;
     }
 
     /// <summary>Activates a stream again that has left this silo with work, as in a drain. If that fails, the next scan does it.</summary>
     public void WakeSuccessor(StreamName stream, Task deactivated) => caller.Transport.Detach(async () =>
     {
         await deactivated;
-        await Task.Delay(LookPause, provider.Time);
+        await Task.Delay(ScanLoop.LookPause, provider.Time);
         await caller.CallAsync(stream, new StreamRequest.Wake(HaveSilosChanged: false));
     });
 
-    public async Task RunAsync(CancellationToken stop)
+    public Task RunAsync(CancellationToken stop) => new ScanLoop(provider.Time, provider.Options.ScanPeriod, situation)
     {
-        RequestSpans.MarkAsUpkeep();
-        string? scanned = null;
-        var backoff = new Backoff(FirstRetryPause, provider.Options.ScanPeriod);
-        while (!stop.IsCancellationRequested)
-        {
-            var current = situation();
-            var pause = provider.Options.ScanPeriod;
-            if (current is null)
-            {
-                provider.StreamsWithAbsentSubscribers = 0;
-            }
-            else if (await TryScanAsync(current, haveSilosChanged: current != scanned, stop))
-            {
-                backoff = new(FirstRetryPause, provider.Options.ScanPeriod);
-            }
-            else
-            {
-                pause = backoff.Next();
-            }
-
-            scanned = current;
-            await WaitAsync(current, pause, stop);
-        }
-    }
-
-    private async Task WaitAsync(string? current, TimeSpan pause, CancellationToken stop)
-    {
-        var beganAt = provider.Time.GetTimestamp();
-        var isRequested = Task.FromResult(false);
-        for (var looks = 1; situation() == current && provider.Time.GetElapsedTime(beganAt) < pause; looks++)
-        {
-            await Task.Delay(LookPause, provider.Time, stop);
-            if (!isRequested.IsCompleted)
-            {
-                continue;
-            }
-
-            if (await isRequested)
-            {
-                return;
-            }
-
-            if (current is not null && looks % LooksPerRequestCheck == 0)
-            {
-                isRequested = IsScanRequestedAsync();
-            }
-        }
-    }
+        TryScan = (current, haveSilosChanged) => TryScanAsync(current, haveSilosChanged, stop),
+        OnOthersTurn = () => provider.StreamsWithAbsentSubscribers = 0,
+        IsScanRequested = IsScanRequestedAsync,
+    }.RunAsync(stop);
 
     private async Task<bool> IsScanRequestedAsync()
     {
@@ -164,7 +111,7 @@ internal sealed class StreamWaker(StreamKeyspace keyspace, StreamCaller caller, 
     {
         while (running.Count > most)
         {
-            await Task.WhenAny([.. running, Task.Delay(LookPause, provider.Time, stop)]);
+            await Task.WhenAny([.. running, Task.Delay(ScanLoop.LookPause, provider.Time, stop)]);
             running.RemoveAll(static call => call.IsCompleted);
             if (stop.IsCancellationRequested || situation() != current)
             {

@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using MultiDc.Client;
+using MultiDc.OrleansProviders.Deadlines.Runtime;
 using MultiDc.OrleansProviders.GlobalGrains;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
@@ -13,7 +14,8 @@ using Orleans.Configuration;
 namespace MultiDc.TestingHost.Cluster;
 
 /// <summary>One cluster of a <see cref="TestApplication"/>. It reaches MultiDc through its datacenter's client, so cuts apply.</summary>
-internal sealed class ApplicationSilo(MultiDcTestCluster cluster, string application, string datacenter, Action<ISiloBuilder>? configure)
+internal sealed class ApplicationSilo(
+    MultiDcTestCluster cluster, string application, string datacenter, DeadlineClock deadlines, Action<ISiloBuilder>? configure)
 {
     private IHost? host;
     private ClientFaults power = new();
@@ -48,6 +50,7 @@ internal sealed class ApplicationSilo(MultiDcTestCluster cluster, string applica
                     options.Reaches = other => !faults.IsUnavailable && !cluster.Network.IsCut(new(datacenter), new(other));
                     options.CheckCachedReads = true;
                 });
+            silo.Services.AddSingleton(deadlines);
             configure?.Invoke(silo);
         });
         var starting = host = builder.Build();

@@ -27,7 +27,7 @@ public sealed class KeyKindTests
     [
         "Unused", "PartsOf", "TagOf", "PartsOfUpload", "StatesOf", "CopyMarksOf", "RemindersAt", "RemindersOf", "Cluster", "OwnersOf",
         "SiloLock", "OutboxEntry", "SourceOf", "RecordsFrom", "ParkedOf", "MarksAt", "OutboxesOf", "ShortenedStatesOf", "SuffixOfState",
-        "Id", "IdOf", "Prefix",
+        "Id", "IdOf", "Prefix", "TextOf",
     ];
 
     private static readonly (string Member, string Key, OrleansKeyKind Kind)[] Decisions =
@@ -35,6 +35,7 @@ public sealed class KeyKindTests
         ("State", State, OrleansKeyKind.State),
         ("StatePart", ApplicationKeys.StatePart(Parts, 1), OrleansKeyKind.State),
         ("Reminder", Application.Reminder(Grain, "bill"), OrleansKeyKind.Reminder),
+        ("Deadline", Application.Deadline(Grain, "expire"), OrleansKeyKind.Deadline),
         ("CopyMark", Application.CopyMark(Grain, "cart"), OrleansKeyKind.CopyMark),
         ("ReminderCopyMark", Application.ReminderCopyMark(Grain, "bill"), OrleansKeyKind.CopyMark),
         ("GlobalSettings", Application.GlobalSettings, OrleansKeyKind.OfProcess),

@@ -13,6 +13,7 @@ public sealed partial class CodeBlockTests
         "tests/MultiDc.Server.Tests/Examples/LoggingClient.cs",
         "tests/MultiDc.AspNetCore.Tests/PageExamples.cs",
         "tests/MultiDc.Consul.Tests/DotNet/PageExamples.cs",
+        "tests/MultiDc.Deadlines.Tests/DeadlinesPageTests.cs",
         "tests/MultiDc.Examples/ApplicationExamples.cs",
         "tests/MultiDc.Examples/IProductGrain.cs",
         "tests/MultiDc.Orleans.Tests/OrleansPage.cs",

@@ -122,7 +122,8 @@ internal sealed class GrainCode(Type grain, Type[] declarations)
     {
         var owner = callee.DeclaringType!;
         Type[] given = [.. callee.GetParameters().Select(static one => one.ParameterType).Where(LeadsToGrain)];
-        if (given is [] || own.Contains(GrainClasses.DefinitionOf(owner)) || IsGrainInterface(owner))
+        if (given is [] || own.Contains(GrainClasses.DefinitionOf(owner)) || IsGrainInterface(owner)
+            || owner == typeof(StateWriteExtensions))
         {
             return false;
         }

@@ -3,6 +3,7 @@ using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using MultiDc.OrleansProviders.Deadlines.Hosting;
 using MultiDc.OrleansProviders.GrainStorage;
 using MultiDc.OrleansProviders.OrleansInternals;
 using Orleans.Core;
@@ -91,7 +92,8 @@ internal sealed partial class GrainMemory(IServiceProvider services, IServiceCol
         }
 
         var assembly = component.GetType().Assembly;
-        return component is not IGrainExtension && (assembly == typeof(GrainMemory).Assembly || assembly == typeof(Silo).Assembly);
+        var isOtherExtension = component is IGrainExtension and not DeadlineExtension;
+        return !isOtherExtension && (assembly == typeof(GrainMemory).Assembly || assembly == typeof(Silo).Assembly);
     }
 
     private FollowPolicy ChoosePolicy(Type grain)

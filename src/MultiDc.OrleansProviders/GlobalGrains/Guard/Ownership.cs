@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using MultiDc.OrleansProviders.Deadlines.Runtime;
 using MultiDc.OrleansProviders.GlobalGrains.Caching;
 using MultiDc.OrleansProviders.GlobalGrains.Following;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
@@ -73,6 +74,9 @@ internal sealed class Ownership(IGrainContext context, Guid id, TimeProvider tim
     /// <summary>Null unless its class has cached reads.</summary>
     public ActivationReads? Reads { get; set; }
 
+    /// <summary>Null until it sets, cancels or runs a deadline.</summary>
+    public GrainDeadlines? Deadlines { get; set; }
+
     /// <summary>True once it has ended, and no other silo can use its cached results.</summary>
     public bool AreReadsRevoked { get; set; }
 
@@ -145,7 +149,8 @@ internal sealed class Ownership(IGrainContext context, Guid id, TimeProvider tim
         IsDehydrated = true;
 
         // Without a revision, the new activation is refused.
-        dehydrationContext.TryAddValue(MigrationKey, Reads is null || AreReadsRevoked ? Revision : 0);
+        var isMemoryUsable = (Reads is null || AreReadsRevoked) && Deadlines is not { HasUnsavedChanges: true };
+        dehydrationContext.TryAddValue(MigrationKey, isMemoryUsable ? Revision : 0);
     }
 
     public void OnRehydrate(IRehydrationContext rehydrationContext) =>

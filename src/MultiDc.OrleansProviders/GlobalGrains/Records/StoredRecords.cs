@@ -53,6 +53,10 @@ internal sealed record SiloClasses(string[] Global, string[] Cluster, string[] S
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string[]? Streams { get; init; }
 
+    /// <summary>The global types that handle deadlines. Null if it has none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string[]? Deadlines { get; init; }
+
     /// <summary>
     /// The keyspaces of its states and reminders, each with the types that are stored there and are not global. Null for a silo of release
     /// 0.6.0, which obeys no <see cref="RestoreHold"/>.
