@@ -21,6 +21,7 @@ internal static class SimulationCommand
           backups sweep --seeds 5000            the same for continuous backups to a bucket
           grains sweep --seeds 5000             the same for global grains in several Orleans clusters
           streams sweep --seeds 5000            the same for durable streams
+          deadlines sweep --seeds 1000          the same for the deadlines of grains
           availability sweep --seeds 2000       the same for latency and failed calls under gray failures
           indexes sweep --seeds 2000            the same for grain indexes and their queries
           trips grains                          the round trips of grain calls; "trips streams" counts those of events
@@ -37,6 +38,7 @@ internal static class SimulationCommand
         new TransactionsCommand(Backups.BackupRun.Go).Create("backups", "The product's backup writer, retention and choice of points."),
         new TransactionsCommand(GlobalGrains.GrainRun.Go).Create("grains", "The product's global grains, over a model of Orleans."),
         new TransactionsCommand(Streams.StreamRun.Go).Create("streams", "The product's streams, over a model of Orleans."),
+        new TransactionsCommand(Deadlines.DeadlineRun.Go).Create("deadlines", "The product's deadlines, over a model of Orleans."),
         new TransactionsCommand(Availability.AvailabilityRun.Go).Create("availability", "The product's routers under gray failures."),
         new TransactionsCommand(Indexes.IndexRun.Go).Create("indexes", "The product's grain indexes, on its client and shards."),
         Trips.TripsCommand.Create(),
