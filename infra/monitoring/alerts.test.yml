@@ -384,6 +384,22 @@ tests:
       - { alertname: MultiDcStreamLagging, eval_time: 17m, exp_alerts: [] }
       - { alertname: MultiDcStreamSubscriberAbsent, eval_time: 17m, exp_alerts: [] }
 
+  - name: a deadline keeps failing in the shards of one silo, until it is cancelled
+    interval: 1m
+    input_series:
+      - { series: 'multidc_orleans_deadlines_overdue_seconds{instance="shop-1"}', values: '0+60x12 0x3' }
+      - { series: 'multidc_orleans_deadlines_overdue_seconds{instance="shop-2"}', values: '0x16' }
+    alert_rule_test:
+      - { alertname: MultiDcDeadlineOverdue, eval_time: 10m, exp_alerts: [] }
+      - alertname: MultiDcDeadlineOverdue
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations:
+              summary: a deadline of a grain is 12m 0s late
+              runbook: docs/alerts.md#multidcdeadlineoverdue
+      - { alertname: MultiDcDeadlineOverdue, eval_time: 14m, exp_alerts: [] }
+
   - name: subscriptions wait at failing events in two silos, until the cause is fixed
     interval: 1m
     input_series:

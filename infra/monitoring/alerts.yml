@@ -209,6 +209,14 @@ groups:
           summary: '{{ $labels.instance }} has given up its global grains, because no other cluster can reach it'
           runbook: docs/alerts.md#multidcglobalgrainsunreachable
 
+      - alert: MultiDcDeadlineOverdue
+        expr: max by (system, job) (multidc_orleans_deadlines_overdue_seconds) > 300
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'a deadline of a grain is {{ $value | humanizeDuration }} late'
+          runbook: docs/alerts.md#multidcdeadlineoverdue
+
       - alert: MultiDcStreamLagging
         expr: max by (system, job, provider) (multidc_orleans_streams_lag_seconds) > 300
         for: 5m

@@ -20,6 +20,7 @@ internal static class CommandExamples
         multidc drill split --kill
         multidc drill grains --rounds 3
         multidc drill streams --rounds 3
+        multidc drill deadlines --stop-seconds 90
         multidc drill gray --fault slow-disk:ms=600
         multidc drill soak --minutes 2h --output soak
         multidc drill journey
@@ -63,6 +64,8 @@ internal static class CommandExamples
         multidc grains states shop order
         multidc grains indexes shop
         multidc grains indexes shop --drop by-customer.1
+        multidc grains deadlines shop --overdue
+        multidc grains deadlines shop order/ann --cancel expire
         multidc streams list shop --behind
         multidc streams list shop events:orders:ann
         multidc streams consumers shop

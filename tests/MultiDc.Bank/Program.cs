@@ -4,16 +4,17 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using MultiDc.Bank;
+using MultiDc.Bank.Deadlines;
 using MultiDc.Bank.Streams;
 using MultiDc.OrleansProviders;
 using Orleans.Configuration;
 
 // One silo with its callers, or an Orleans client. The drill gives orders on standard input, and judges the file of events.
 if (args is not [var configuration, var application, var cluster, var endpoint, var eventFile, var mode, .. var gateway]
-    || gateway.Length > 1 || mode is not ("global" or "plain" or "streams" or "streams-unchecked"))
+    || gateway.Length > 1 || mode is not ("global" or "plain" or "streams" or "streams-unchecked" or "deadlines"))
 {
     Console.Error.WriteLine(
-        "usage: multidc-bank CONFIGURATION APPLICATION CLUSTER ADDRESS:PORT EVENTS global|plain|streams|streams-unchecked "
+        "usage: multidc-bank CONFIGURATION APPLICATION CLUSTER ADDRESS:PORT EVENTS global|plain|streams|streams-unchecked|deadlines "
         + "[GATEWAY-PORT|client]");
     return 2;
 }
@@ -22,9 +23,10 @@ using var log = new StreamWriter($"{eventFile}.log") { AutoFlush = true };
 Console.SetError(log);
 using var events = TextWriter.Synchronized(new StreamWriter(eventFile) { AutoFlush = true });
 var hasStreams = mode is "streams" or "streams-unchecked";
+var hasDeadlines = mode is "deadlines";
 
-// The streams drill splits the keyspace, so it creates one for the application.
-var keyspace = hasStreams ? application : "default";
+// These drills split the keyspace, so they create one for the application.
+var keyspace = hasStreams || hasDeadlines ? application : "default";
 var builder = Host.CreateEmptyApplicationBuilder(new());
 builder.Configuration.AddJsonFile(Path.GetFullPath(configuration)).AddInMemoryCollection([new("MultiDc:Application", application)]);
 builder.Logging.AddSimpleConsole(static console => (console.SingleLine, console.TimestampFormat) = (true, "HH:mm:ss.fff "))
@@ -48,6 +50,11 @@ Func<string[], Task<string>> obey = callers.ObeyAsync;
 if (hasStreams && gateway is not ["client"])
 {
     obey = ActivatorUtilities.CreateInstance<StreamOrders>(host.Services, Path.GetFileName(eventFile)).ObeyAsync;
+}
+
+if (hasDeadlines)
+{
+    obey = ActivatorUtilities.CreateInstance<SeatOrders>(host.Services, Path.GetFileName(eventFile)).ObeyAsync;
 }
 
 while (await Task.Run(Console.ReadLine) is { } order)
@@ -84,6 +91,15 @@ void ConfigureSilo(ISiloBuilder silo)
     {
         // The drill must notice that each cluster has its own copies.
         silo.Configure<MultiDcGlobalGrainOptions>(static options => options.AllApplicationGrains = false);
+    }
+
+    if (hasDeadlines)
+    {
+        silo.Services.AddSingleton(new SeatEvents(events));
+    }
+    else
+    {
+        SeatOrders.RemoveGrains(silo);
     }
 
     if (hasStreams)

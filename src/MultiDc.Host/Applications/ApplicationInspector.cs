@@ -25,6 +25,9 @@ internal sealed class ApplicationInspector : IApplicationInspector
     // The claims of a lost cluster remain for some minutes, and should not hide the active grains.
     private const int ExaminedGrains = 20;
 
+    // A deadline can be this late after a failover.
+    private static readonly TimeSpan ToleratedDelay = TimeSpan.FromMinutes(1);
+
     public Task<FoundApplications> FindAsync(DataReader reader, CancellationToken cancellationToken) =>
         new ApplicationSearch(reader, cancellationToken).FindAsync();
 
@@ -173,12 +176,30 @@ internal sealed class ApplicationInspector : IApplicationInspector
             var ofOthers = await Task.WhenAll(others.Select(TryReadAsync));
             var silent = others.Where((_, i) => ofOthers[i] is null).Select(static one =>
                 new ApplicationWarning($"keyspace {one.KeyspaceName} does not answer, so lost clusters may be missing here", null));
-            return Describe([ofHome, .. ofOthers.OfType<Contents>()], silent, reader.Time.GetUtcNow());
+            var now = reader.Time.GetUtcNow();
+            return Describe([ofHome, .. ofOthers.OfType<Contents>()], [.. silent, .. await FindOverdueAsync(home, address, now)], now);
         }
         catch (OrleansException unreadable)
         {
             return Unreadable(address, unreadable.Message);
         }
+    }
+
+    private static async Task<ApplicationWarning[]> FindOverdueAsync(VisitorRecords home, ApplicationAddress address, DateTimeOffset now)
+    {
+        if (await home.FindOverdueAsync(now - ToleratedDelay) is not { } oldest)
+        {
+            return [];
+        }
+
+        var grain = (await home.ReadNamesAsync()).Show(ApplicationKeys.TagOf(oldest.GrainId)).Text;
+        var minutes = (now.ToUnixTimeMilliseconds() - oldest.At) / TimeSpan.MillisecondsPerMinute;
+        return
+        [
+            new(
+                $"the oldest overdue deadline is {Shown.Quoted(oldest.Name)} of {grain}, which is {Counted.Of(minutes, "minute")} late",
+                $"multidc grains deadlines {address.Name} --keyspace {address.Keyspace} --overdue"),
+        ];
     }
 
     private static async Task<Contents> ReadAsync(VisitorRecords records) =>
@@ -197,7 +218,7 @@ internal sealed class ApplicationInspector : IApplicationInspector
         }
     }
 
-    private static ApplicationStatus Describe(Contents[] keyspaces, IEnumerable<ApplicationWarning> silent, DateTimeOffset now)
+    private static ApplicationStatus Describe(Contents[] keyspaces, IEnumerable<ApplicationWarning> found, DateTimeOffset now)
     {
         var home = keyspaces[0].Facts;
         var view = home.View;
@@ -213,7 +234,7 @@ internal sealed class ApplicationInspector : IApplicationInspector
             .ToDictionary(static same => same.Key, static same => same.Last().Value);
         return new(
             home.Name, home.Keyspace.Name, usesGlobalGrains ? view.Settings.DescribeMode() : null, home.HasStreams,
-            ClusterPlaces.Of(view, tables), [.. silent.Concat(ofDoctor).Concat(ofSilos).Take(MaxWarnings)]);
+            ClusterPlaces.Of(view, tables), [.. found.Concat(ofDoctor).Concat(ofSilos).Take(MaxWarnings)]);
     }
 
     private sealed record Contents(ApplicationFacts Facts, Dictionary<string, StoredTable> Tables);

@@ -1,6 +1,7 @@
 using System.Text;
 using MultiDc.Host.Doctor;
 using MultiDc.OrleansProviders.Clustering;
+using MultiDc.OrleansProviders.Deadlines.Core;
 using MultiDc.OrleansProviders.GlobalGrains.Records;
 using MultiDc.OrleansProviders.Queries.Core;
 using MultiDc.OrleansProviders.Queries.Operations;
@@ -15,6 +16,7 @@ namespace MultiDc.Host.Applications;
 internal sealed class VisitorRecords(DataReader reader, KeyspaceDescriptor keyspace, string application, CancellationToken stop)
 {
     private const int MaxRecords = 2000;
+    private const int ExaminedMarks = 5;
 
     private readonly ApplicationKeys keys = new(application);
 
@@ -89,6 +91,26 @@ internal sealed class VisitorRecords(DataReader reader, KeyspaceDescriptor keysp
         await reader.GetAsync(keyspace, Encoding.UTF8.GetBytes(keys.AllOwners + tag), stop) is { } entry
             ? StoredValue.JsonOf<Claim>(entry)
             : null;
+
+    /// <summary>The oldest deadline that is due before a time. It looks only at the first marks, which may be of cancelled ones.</summary>
+    public async Task<StoredDeadline?> FindOverdueAsync(DateTimeOffset before)
+    {
+        var deadlines = new DeadlineKeys(keys);
+        var marks = await ListAsync(keys.AllDue, ExaminedMarks);
+        foreach (var mark in marks.Where(one => deadlines.TimeOf(one) < before.ToUnixTimeMilliseconds()))
+        {
+            if (await ReadDeadlineAsync(mark.Key) is { } marked
+                && await ReadDeadlineAsync(Encoding.UTF8.GetBytes(deadlines.Key(marked))) == marked)
+            {
+                return marked;
+            }
+        }
+
+        return null;
+    }
+
+    private async Task<StoredDeadline?> ReadDeadlineAsync(ReadOnlyMemory<byte> key) =>
+        await reader.GetAsync(keyspace, key, stop) is { } entry ? StoredValue.JsonOf<StoredDeadline>(entry) : null;
 
     private async Task<bool> HasKeysAsync(params string[] prefixes)
     {

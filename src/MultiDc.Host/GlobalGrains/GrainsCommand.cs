@@ -41,7 +41,7 @@ internal sealed class GrainsCommand(Surroundings surroundings)
                 LocateAsync(TypedGrain.Parse(parsed.GetRequiredValue(grain), parsed.GetValue(keyType))!, application, stop));
         locate.Add(grain);
         locate.Add(keyType);
-        return new("grains", "Inspect and manage an application's global grains, stored state and indexes.")
+        return new("grains", "Inspect and manage an application's global grains, stored state, indexes and deadlines.")
         {
             Of("list", "List the application's clusters. Exits with code 1 if it has none.", null, ListAsync),
             locate,
@@ -53,6 +53,7 @@ internal sealed class GrainsCommand(Surroundings surroundings)
             Order("on", "Turn global grains on after a rollout. Calls are paused briefly.", clusters, static orders => orders.TurnOnAsync),
             new StatesCommand(surroundings).Create(),
             new IndexesCommand(surroundings).Create(),
+            new DeadlinesCommand(surroundings).Create(),
         };
     }
 

@@ -28,6 +28,8 @@ internal static class SampleReports
         ["gray"] = GrayDrillTests.Report(),
         ["streams"] = StreamsDrillTests.Report(parked: 0),
         ["streams.violated"] = StreamsDrillTests.Report(parked: 1),
+        ["deadlines"] = DeadlinesDrillTests.Report(),
+        ["deadlines.violated"] = DeadlinesDrillTests.Report("held c\n"),
         ["bank"] = BankDrillTests.Report(),
         ["bank.violated"] = BankDrillTests.Report(backups: [24_000, 23_993, null], held: ["account/03"]),
         ["bank.weak"] = BankDrillTests.Report(backups: [24_000, null]),

@@ -264,8 +264,14 @@ internal static class JsonExamples
         await shop.BuildAsync("old.1");
         await shop.DeclareAsync("new.1", "a problem");
         await shop.Keyspace.PutAsync("shop/index/audits/new.1", """1:{"missing":1,"obsolete":0}""");
+        await Queries.DeadlinesCommandTests.FillAsync(shop.Keyspace);
         var members = new List<string>();
-        foreach (var line in new[] { "states shop", "states shop order", "indexes shop", "indexes shop --drop old.1" })
+        string[] lines =
+        [
+            "states shop", "states shop order", "indexes shop", "indexes shop --drop old.1", "deadlines shop",
+            "deadlines shop cart/ann --cancel pay",
+        ];
+        foreach (var line in lines)
         {
             var ended = await shop.RunAsync($"{line} --json");
             members.AddRange(JsonShape.Describe($"multidc grains {line.Split(' ')[0]} --json", ended.Out));

@@ -66,6 +66,8 @@ public sealed class EveryCommandTests
         new("grains states mart cart", Says: "cart/ann"),
         new("grains indexes mart", Says: "leftover"),
         new("grains indexes mart --drop by-owner.1", Says: "dropped"),
+        new("grains deadlines mart --overdue", Says: "cart/ann"),
+        new("grains deadlines mart cart/ann --cancel pay", Says: "cancelled"),
         new("streams list post", Says: Stream),
         new("streams consumers post", Says: "cart"),
         new("streams parked post", Says: Stream),
@@ -173,6 +175,8 @@ public sealed class EveryCommandTests
         await GrainsCommandTests.AddApplicationAsync(keyspace);
         var rows = StoredStreams.Create("ann");
         rows["mart/state/{cart/ann}/items"] = "1:{}";
+        rows["mart/deadlines/{cart/ann}/pay"] = rows[$"mart/due/{1:D15}/{{cart/ann}}/{Guid.Empty:N}"] =
+            $$"""1:{"grain":"cart/ann","name":"pay","at":1,"id":"{{Guid.Empty}}"}""";
         rows["mart/index/by-owner.1/e/61/{cart/ann}"] = "";
         await foreach (var entry in keyspace.ScanAsync(""))
         {

@@ -89,6 +89,11 @@ public sealed class DataBrowserTests(BrowsedCluster shared) : IClassFixture<Brow
             + """{"name":"us","datacenter":null,"state":"lost","silos":1,"grains":0}]""",
             status["clusters"]!.ToJsonString());
         Assert.Empty(status["warnings"]!.AsArray());
+        await Queries.DeadlinesCommandTests.FillAsync(keyspace, "kiosk");
+        var late = (await reader.AskAsync("api/applications/status", request))["applications"]![0]!;
+        var overdue = Assert.Single(late["warnings"]!.AsArray());
+        Assert.Contains("'pay' of cart/bob", $"{overdue!["text"]}");
+        Assert.Equal("multidc grains deadlines kiosk --keyspace default --overdue", $"{overdue["remedy"]}");
         Assert.Equal(
             """[{"id":"cart/a/b","owner":{"cluster":"eu","datacenter":null,"silo":"a"},"writes":2,"tag":"{cart/a%2Fb}","""
             + """

@@ -35,6 +35,7 @@ internal static class DrillCommand
         command.Add(new SplitDrill().Create(surroundings, script));
         command.Add(new GrainsDrill().Create(surroundings, script));
         command.Add(new StreamsDrill().Create(surroundings, script));
+        command.Add(new Deadlines.DeadlinesDrill().Create(surroundings, script));
         command.Add(new GrayDrill().Create(surroundings, script));
         command.Add(new SoakDrill().Create(surroundings, script));
         command.Add(JourneyDrill.Create(surroundings));
