@@ -2,6 +2,7 @@ using System.Collections;
 using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
 using MultiDc.Client.OrleansInternals;
+using Orleans.CodeGeneration;
 using Orleans.Serialization.Invocation;
 using Orleans.Versions.Compatibility;
 
@@ -23,11 +24,16 @@ internal static class OrleansRuntime
     public static readonly NamedType Message = Core.Declare("Orleans.Runtime.Message");
     public static readonly NamedMember MessageTarget = Message.Value<GrainId>("TargetGrain");
 
+    public static readonly NamedType ReferenceRuntime = Core.Declare("Orleans.Runtime.GrainReferenceRuntime");
+
     /// <summary>The relay creates runtimes with its own lists of filters. The container supplies the other arguments.</summary>
-    public static readonly NamedMember ReferenceRuntimeConstructor = Core.Declare("Orleans.Runtime.GrainReferenceRuntime").Declare(
+    public static readonly NamedMember ReferenceRuntimeConstructor = ReferenceRuntime.Declare(
         ConstructorInfo.ConstructorName,
         static member => member is ConstructorInfo { IsPublic: true } constructor
             && constructor.GetParameters().Any(static one => one.ParameterType == typeof(IEnumerable<IOutgoingGrainCallFilter>)));
+
+    private static readonly NamedMember SendRequest =
+        ReferenceRuntime.Value<Action<GrainReference, IResponseCompletionSource, IInvokable, InvokeMethodOptions>>("sendRequest");
 
     private static readonly NamedType LocalDirectory = Package.Declare("Orleans.Runtime.GrainDirectory.LocalGrainDirectory");
     private static readonly NamedMember PartitionOf = LocalDirectory.Method("CalculateGrainDirectoryPartition", typeof(GrainId));
@@ -56,6 +62,10 @@ internal static class OrleansRuntime
         Abstractions.Declare(typeof(ClientNotAvailableException).FullName!).Method(ConstructorInfo.ConstructorName, typeof(GrainId));
 
     public static bool IsCancellation(IGrainCallContext call) => call.InterfaceName == Cancellation.FullName;
+
+    /// <summary>What Orleans calls after the last outgoing filter. Unlike the public methods, it yields the whole response.</summary>
+    public static Action<GrainReference, IResponseCompletionSource, IInvokable, InvokeMethodOptions> SenderOf(IGrainReferenceRuntime own) =>
+        SendRequest.Get<Action<GrainReference, IResponseCompletionSource, IInvokable, InvokeMethodOptions>>(own);
 
     /// <summary>
     /// The silo's incoming filters, outermost first. The order of registration cannot ensure a filter's place, so change this list instead.

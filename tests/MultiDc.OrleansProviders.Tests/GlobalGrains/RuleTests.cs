@@ -147,7 +147,7 @@ public sealed class RuleTests : ProviderTests
         var call = new RelayedCall
         {
             Target = Given.Ada, Interface = new("cart"), Options = InvokeMethodOptions.ReadOnly,
-            Request = new Envelope { Timeout = TimeSpan.FromSeconds(20) },
+            Request = new Envelope { Timeout = TimeSpan.FromSeconds(20), Caller = GrainId.Create("user", "eve") },
             Context = [new("user", "ada")], Version = 2, Successor = "us", Cluster = "eu", Sender = "7", Step = CacheStep.Renew, Epoch = 3,
             Caller = GrainId.Create("user", "bob"), WaitsForAcknowledgement = true, CancelsOnTimeout = true,
         };

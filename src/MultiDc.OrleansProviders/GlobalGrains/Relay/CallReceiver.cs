@@ -19,34 +19,28 @@ internal sealed class CallReceiver(
     public static UnauthorizedAccessException NotRelayed(GrainId target) =>
         new($"The relay reaches only global grains and observers. {target} is neither in this cluster.");
 
-    public async Task<Attempt> ReceiveAsync(FrameKind kind, RelayedCall call)
+    public Task<Attempt> ReceiveAsync(FrameKind kind, RelayedCall call)
     {
         var grain = call.Target;
-        if (call.Step == CacheStep.Revoke)
+        if (call.Step is CacheStep.Revoke or CacheStep.Renew)
         {
-            cache.Revoke(grain);
-            return new(Response.Completed);
-        }
-
-        if (call.Step == CacheStep.Renew)
-        {
-            return new(await permits.RenewAsync(call.Sender ?? "", call.Epoch));
+            return ServeCacheAsync(call);
         }
 
         if (status.CurrentStatus != SiloStatus.Active)
         {
-            return Attempt.Refused("its silo starts or stops");
+            return RefuseAsync("its silo starts or stops");
         }
 
         if (call.Cluster is not null && (StreamGrains.IsDelivery(call.Request) || ApplicationClusters.MayCross(call.Request)))
         {
             var isHeld = types.Contains(grain.Type) && silo.View.Settings.IsSwitching(grain.Type);
-            return await FollowAsync(isHeld ? new Route.Hold(CallRules.Switching) : new Route.Deliver(IsPlain: true), call);
+            return FollowAsync(isHeld ? new Route.Hold(CallRules.Switching) : new Route.Deliver(IsPlain: true), call);
         }
 
         if (!RelayedCall.IsToObserver(grain, call.Request) && !types.Contains(grain.Type))
         {
-            throw NotRelayed(grain);
+            return Task.FromException<Attempt>(NotRelayed(grain));
         }
 
         var route = CallRules.Receive(silo.State, grain, kind, activations.PresenceOf(grain), call.Successor);
@@ -55,55 +49,73 @@ internal sealed class CallReceiver(
             mover.CountRemoteCall(ownership, call);
             if (call.Step == CacheStep.Read)
             {
-                return await permits.ServeAsync(ownership, call, () => FollowAsync(route, call));
+                return ServeReadAsync(ownership, route, call);
             }
         }
 
-        return await FollowAsync(route, call);
+        return FollowAsync(route, call);
     }
 
     /// <summary>Carries out a step that stays in this cluster.</summary>
-    public async Task<Attempt> FollowAsync(Route route, RelayedCall call)
+    public Task<Attempt> FollowAsync(Route route, RelayedCall call) => route switch
     {
-        switch (route)
+        Route.Deliver deliver => delivery.DeliverAsync(call, deliver.IsPlain),
+        Route.Activate activate => ActivateAsync(call, activate.IsInvited),
+        Route.HandOver handOver => HandOverAsync(call, handOver.Successor),
+        Route.DropOrphan => DropOrphanAsync(call),
+        Route.Hold hold => RefuseAsync(hold.Reason),
+        _ => throw new UnreachableException($"Only a caller can follow {route}."),
+    };
+
+    private static Task<Attempt> RefuseAsync(string why) => Task.FromResult(Attempt.Refused(why));
+
+    private async Task<Attempt> ServeCacheAsync(RelayedCall call)
+    {
+        if (call.Step == CacheStep.Renew)
         {
-            case Route.Deliver deliver:
-                return await delivery.DeliverAsync(call, deliver.IsPlain);
-            case Route.Activate activate:
-                if (activate.IsInvited)
-                {
-                    RequestContext.Set(ActivationGuard.InvitationKey, call.Target);
-                }
-
-                silo.AvoidIneligibleMembers();
-                return await delivery.DeliverAsync(call);
-            case Route.HandOver handOver:
-                if (activations.Find(call.Target) is { } outdated)
-                {
-                    outdated.Successor = handOver.Successor;
-                    outdated.Deactivate("A caller needs another version of its interface.", DeactivationReasonCode.IncompatibleRequest);
-                }
-
-                return Attempt.Refused($"it is moving to cluster '{handOver.Successor}', which has a compatible version");
-            case Route.DropOrphan:
-                return Attempt.Refused(await DropOrphanAsync(call) ?? "it has left its silo");
-            case Route.Hold hold:
-                return Attempt.Refused(hold.Reason);
-            default:
-                throw new UnreachableException($"Only a caller can follow {route}.");
+            return new(await permits.RenewAsync(call.Sender ?? "", call.Epoch));
         }
+
+        cache.Revoke(call.Target);
+        return new(Response.Completed);
     }
 
-    private async Task<string?> DropOrphanAsync(RelayedCall call)
+    private Task<Attempt> ServeReadAsync(Ownership ownership, Route route, RelayedCall call) =>
+        permits.ServeAsync(ownership, call, () => FollowAsync(route, call));
+
+    // It is async so that its entries in the request context do not reach a later attempt.
+    private async Task<Attempt> ActivateAsync(RelayedCall call, bool isInvited)
+    {
+        if (isInvited)
+        {
+            RequestContext.Set(ActivationGuard.InvitationKey, call.Target);
+        }
+
+        silo.AvoidIneligibleMembers();
+        return await delivery.DeliverAsync(call);
+    }
+
+    private Task<Attempt> HandOverAsync(RelayedCall call, string successor)
+    {
+        if (activations.Find(call.Target) is { } outdated)
+        {
+            outdated.Successor = successor;
+            outdated.Deactivate("A caller needs another version of its interface.", DeactivationReasonCode.IncompatibleRequest);
+        }
+
+        return RefuseAsync($"it is moving to cluster '{successor}', which has a compatible version");
+    }
+
+    private async Task<Attempt> DropOrphanAsync(RelayedCall call)
     {
         try
         {
             await claims.DropOrphanAsync(call.Target, call.Cancellation);
-            return null;
+            return Attempt.Refused("it has left its silo");
         }
         catch (MultiDcException exception)
         {
-            return exception.Message;
+            return Attempt.Refused(exception.Message);
         }
     }
 }

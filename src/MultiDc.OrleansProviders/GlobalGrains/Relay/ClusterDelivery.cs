@@ -44,6 +44,9 @@ internal sealed class ClusterDelivery(IServiceProvider services, Type runtimeTyp
 
     private IGrainReferenceRuntime Runtime => field ??= CreateRuntime([]);
 
+    private Action<GrainReference, IResponseCompletionSource, IInvokable, InvokeMethodOptions> SendRequest =>
+        field ??= OrleansRuntime.SenderOf(Runtime);
+
     // Null in a client.
     private LocalSilo? Silo => field ??= services.GetService<LocalSilo>();
 
@@ -176,14 +179,20 @@ internal sealed class ClusterDelivery(IServiceProvider services, Type runtimeTyp
     private Task<Response> SendInEnvelopeAsync(RelayedCall call)
     {
         Stale?.Forget(call.Target);
-        OriginalCaller.Announce(call, Sender);
-        var timeout = call.IsOneWay ? OneWayPatience : CallerCancellation.TimeoutOf(call);
-        var envelope = new Envelope { Inner = call.Request, Timeout = timeout, Call = call };
+        RequestContext.Remove(OriginalCaller.Key);
+        var envelope = new Envelope
+        {
+            Inner = call.Request,
+            Timeout = call.IsOneWay ? OneWayPatience : CallerCancellation.TimeoutOf(call),
+            Caller = call.Caller == Sender ? null : call.Caller,
+            Call = call,
+        };
         return Cancellation.SendAsync(call, envelope, async () =>
         {
-            // The sender of a one-way call must learn of a refusal too.
-            await Runtime.InvokeMethodAsync(ReferenceTo(call), envelope, call.Options & ~InvokeMethodOptions.OneWay).ConfigureAwait(false);
-            return envelope.Response!;
+            // A transactional request needs the whole response, and the sender of a one-way call must learn of a refusal.
+            var response = ResponseCompletionSourcePool.Get();
+            SendRequest(ReferenceTo(call), response, envelope, call.Options & ~InvokeMethodOptions.OneWay);
+            return await response.AsValueTask().ConfigureAwait(false);
         });
     }
 

@@ -5,12 +5,11 @@ using Orleans.Serialization.Invocation;
 namespace MultiDc.OrleansProviders.GlobalGrains.Relay;
 
 /// <summary>
-/// Carries a request to a global grain in this cluster, with the time that its caller has left. A transactional request is a filter itself,
-/// which has run at the caller and needs the whole response. This hides that filter, and keeps the response.
+/// Carries a request to a global grain in this cluster, with its caller and the time that the caller has left.
 /// </summary>
 /// <remarks>The application never sees it: <see cref="IncomingFilter"/> and <see cref="InterleavingPredicates"/> open it.</remarks>
 [GenerateSerializer, Alias("MultiDc.Envelope")]
-internal sealed class Envelope : RequestBase, IOutgoingGrainCallFilter
+internal sealed class Envelope : RequestBase
 {
     [Id(0)]
     public IInvokable Inner { get; init; } = null!;
@@ -19,22 +18,17 @@ internal sealed class Envelope : RequestBase, IOutgoingGrainCallFilter
     [Id(1)]
     public TimeSpan Timeout { get; init; }
 
+    /// <summary>The source that call filters must see. Null if it is the sender, and from a silo of 0.6.0.</summary>
+    [Id(2)]
+    public GrainId? Caller { get; init; }
+
     /// <summary>Null except in the sender's silo.</summary>
     [field: NonSerialized]
     public RelayedCall? Call { get; init; }
 
-    [field: NonSerialized]
-    public Response? Response { get; private set; }
-
     /// <summary>False unless the caller wants a cancellation, because the sender's silo may have <c>CancelRequestOnTimeout</c>.</summary>
     public override bool IsCancellable =>
         Inner.IsCancellable && Call is not { CancelsOnTimeout: false, Cancellation.IsCancellationRequested: false };
-
-    async Task IOutgoingGrainCallFilter.Invoke(IOutgoingGrainCallContext context)
-    {
-        await context.Invoke().ConfigureAwait(false);
-        Response = context.Response;
-    }
 
     // Only the silo of a global grain is sure to open it before the application's filters run.
     public override void SetTarget(ITargetHolder holder) => Inner.SetTarget(

@@ -61,6 +61,10 @@ internal sealed class IncomingFilter(IServiceProvider services) : IIncomingGrain
         {
             RequireOriginal(isFromClient ? envelope : envelope.Inner);
             IncomingCalls.ShowRequest(context, envelope.Inner);
+            if (envelope.Caller is { } caller)
+            {
+                IncomingCalls.ShowSource(context, caller);
+            }
         }
 
         if (context.Request is ReadinessRequest)

@@ -5,7 +5,7 @@ namespace MultiDc.OrleansProviders.GlobalGrains.Relay;
 
 /// <summary>
 /// Shows call filters who has made a relayed call, instead of the silo that has handed it to Orleans. The caller travels in the request
-/// context, because observers and grains that are not global get no <see cref="Envelope"/>.
+/// context to observers and to grains that are not global, because they get no <see cref="Envelope"/>.
 /// </summary>
 internal static class OriginalCaller
 {

@@ -177,13 +177,12 @@ internal sealed class OutgoingFilter(IServiceProvider services, MessagingOptions
         return call.Begin(timeout, Time, isAwaited ? cancellation : CancellationToken.None);
     }
 
-    private async Task RelayAsync(IOutgoingGrainCallContext context, RelayedCall call)
+    private Task RelayAsync(IOutgoingGrainCallContext context, RelayedCall call) =>
+        call.Request is not IOutgoingGrainCallFilter own ? AnswerAsync(context, call) : RelayWithOwnFilterAsync(context, call, own);
+
+    private async Task RelayWithOwnFilterAsync(IOutgoingGrainCallContext context, RelayedCall call, IOutgoingGrainCallFilter own)
     {
-        if (call.Request is not IOutgoingGrainCallFilter own)
-        {
-            await AnswerAsync(context, call);
-        }
-        else if (isSilo && await Router.IsOffAfterStartAsync(call))
+        if (isSilo && await Router.IsOffAfterStartAsync(call))
         {
             await CallDirectlyAsync(context);
         }
@@ -203,25 +202,14 @@ internal sealed class OutgoingFilter(IServiceProvider services, MessagingOptions
 
     private async Task AnswerAsync(IOutgoingGrainCallContext context, RelayedCall call)
     {
-        if (IsOneWay(call.Request))
-        {
-            context.Response = OneWayCalls.Watch(SendAsync(call), call, services);
-        }
-        else
-        {
-            context.Response = await SendAsync(call);
-        }
-    }
-
-    private async Task<Response> SendAsync(RelayedCall call)
-    {
-        var response = await (isSilo ? Router.RouteAsync(call) : SendFromClientAsync(call));
+        var sent = isSilo ? Router.RouteAsync(call) : SendFromClientAsync(call);
+        var response = call.IsOneWay ? OneWayCalls.Watch(sent, call, services) : await sent;
         if (response.Exception is { } exception)
         {
             ExceptionDispatchInfo.Throw(exception);
         }
 
-        return response;
+        context.Response = response;
     }
 
     private async Task<Response> SendFromClientAsync(RelayedCall call)

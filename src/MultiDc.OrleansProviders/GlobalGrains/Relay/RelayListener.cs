@@ -144,17 +144,24 @@ internal sealed partial class RelayListener(
             }
             else if (frame.Kind != FrameKind.Heartbeat)
             {
-                CountAsync(frame).Ignore();
+                AnswerAsync(frame).Ignore();
             }
         }
 
-        async Task CountAsync(Frame frame)
+        async Task AnswerAsync(Frame frame)
         {
+            var bytes = Interlocked.Exchange(ref reservedBytes, 0);
             var awaited = frame.TimeoutMilliseconds <= LongestAwaitedCall.TotalMilliseconds ? 1 : 0;
             Interlocked.Add(ref awaitedCalls, awaited);
             try
             {
-                await AnswerAsync(frame);
+                var deciding = DecideAsync(frame, isFull: bytes == 0);
+                var limit = frame.TimeoutMilliseconds > OpenEndedCall.TotalMilliseconds ? OpenEndedHold : Timeout.InfiniteTimeSpan;
+                await ((Task)deciding).WaitAsync(limit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                Release(bytes);
+                var answer = await deciding;
+                running.TryRemove(frame.Number, out _);
+                connection.TrySend(answer with { Number = frame.Number });
             }
             finally
             {
@@ -162,44 +169,33 @@ internal sealed partial class RelayListener(
             }
         }
 
-        async Task AnswerAsync(Frame frame)
-        {
-            var bytes = Interlocked.Exchange(ref reservedBytes, 0);
-            var deciding = DecideAsync(frame, isFull: bytes == 0);
-            var limit = frame.TimeoutMilliseconds > OpenEndedCall.TotalMilliseconds ? OpenEndedHold : Timeout.InfiniteTimeSpan;
-            await ((Task)deciding).WaitAsync(limit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            Release(bytes);
-            var answer = await deciding;
-            running.TryRemove(frame.Number, out _);
-            connection.TrySend(answer with { Number = frame.Number });
-        }
-
-        async Task<Frame> DecideAsync(Frame frame, bool isFull)
+        Task<Frame> DecideAsync(Frame frame, bool isFull)
         {
             if (!watch.View.Certificates.Contains(peer))
             {
-                return Frame.OfReason(FrameKind.Refusal, "the caller's silo has no lease");
+                return RefuseAsync("the caller's silo has no lease");
             }
 
             if (isFull || connection.IsFull)
             {
-                return Frame.OfReason(FrameKind.Refusal, Frame.Overloaded);
+                return RefuseAsync(Frame.Overloaded);
             }
 
-            var cancellation = (running[frame.Number] = new()).Token;
-            if (frame.Kind == FrameKind.Forward)
+            if (frame.Kind != FrameKind.Forward)
             {
-                return refusesDetours
-                    ? Frame.OfReason(FrameKind.Refusal, "the silo that would forward the call is stopping")
-                    : await links.ForwardAsync(frame, cancellation);
+                return RunAsync(frame, running);
             }
 
-            var attempt = await RunAsync(frame, cancellation);
-            return attempt.Response is { } response
-                ? new(FrameKind.Response, 0, 0, Serialize(response))
-                : Frame.OfReason(FrameKind.Refusal, attempt.Refusal);
+            return refusesDetours
+                ? RefuseAsync("the silo that would forward the call is stopping")
+                : links.ForwardAsync(frame, AllowCancellation(frame, running));
         }
     }
+
+    private static Task<Frame> RefuseAsync(string why) => Task.FromResult(Frame.OfReason(FrameKind.Refusal, why));
+
+    private static CancellationToken AllowCancellation(Frame frame, ConcurrentDictionary<long, CancellationTokenSource> running) =>
+        (running[frame.Number] = new()).Token;
 
     private bool TryReserve(long bytes)
     {
@@ -247,20 +243,27 @@ internal sealed partial class RelayListener(
         }
     }
 
-    private async Task<Attempt> RunAsync(Frame frame, CancellationToken cancellation)
+    private async Task<Frame> RunAsync(Frame frame, ConcurrentDictionary<long, CancellationTokenSource> running)
     {
+        Attempt attempt;
         try
         {
             var call = serializer.Deserialize<RelayedCall>(frame.Body)!;
             RequestContext.Clear();
             Activity.Current = null;
             Array.ForEach(call.Context, static entry => RequestContext.Set(entry.Key, entry.Value));
-            return await receiver.ReceiveAsync(frame.Kind, call.Begin(TimeSpan.FromMilliseconds(frame.TimeoutMilliseconds), cancellation));
+            var cancellation = call.Request is { IsCancellable: false } ? CancellationToken.None : AllowCancellation(frame, running);
+            call.Begin(TimeSpan.FromMilliseconds(frame.TimeoutMilliseconds), cancellation);
+            attempt = await receiver.ReceiveAsync(frame.Kind, call);
         }
         catch (Exception exception)
         {
-            return new(Response.FromException(exception));
+            attempt = new(Response.FromException(exception));
         }
+
+        return attempt.Response is { } response
+            ? new(FrameKind.Response, 0, 0, Serialize(response))
+            : Frame.OfReason(FrameKind.Refusal, attempt.Refusal);
     }
 
     private byte[] Serialize(Response response)
