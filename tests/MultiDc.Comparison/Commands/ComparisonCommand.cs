@@ -1,4 +1,5 @@
 using System.CommandLine;
+using MultiDc.Comparison.Processor;
 
 namespace MultiDc.Comparison.Commands;
 
@@ -19,6 +20,7 @@ internal static class ComparisonCommand
         KahunaCommand.Create(),
         LatencyCommand.Create(),
         PostgresCommand.Create(),
+        ProcessorCommand.Create(),
         QueriesCommand.Create(),
         StreamsCommand.Create(),
         TableCommand.Create(),
