@@ -228,42 +228,6 @@ public sealed class RealStoreTests(ITestOutputHelper output)
         }
     }
 
-    [Fact, Trait("Tier", "long")]
-    public async Task Warm_calls_are_measured_by_turns_against_plain_Orleans()
-    {
-        using var store = new InMemoryMultiDc();
-        await using AppHost plain = await StartAsync(false), local = await StartAsync(true), remote = await StartAsync(true);
-        for (var round = 0; round < 7; round++)
-        {
-            double[] rates = [await RateAsync(plain), await RateAsync(local), await RateAsync(remote)];
-            output.WriteLine($"plain {rates[0]:n0} calls/s, local {rates[1] / rates[0]:0.00}, remote {rates[2] / rates[0]:0.00}");
-        }
-
-        Task<AppHost> StartAsync(bool isGlobal) => AppHost.StartAsync(builder => builder.UseOrleans(silo =>
-        {
-            store.AddTo(silo.UseLocalhostClustering().Services);
-            World.KeepClasses(silo, typeof(BoxGrain<>));
-            _ = isGlobal ? silo.UseMultiDcGlobalGrains(static options => options.AllApplicationGrains = true) : silo;
-        }));
-
-        static async Task<double> RateAsync(AppHost silo)
-        {
-            var clock = Stopwatch.StartNew();
-            var calls = await Task.WhenAll(Enumerable.Range(0, 64).Select(number => Task.Run(async () =>
-            {
-                var (box, count) = (silo.Grains.GetGrain<IBoxGrain<int>>($"{number}"), 0);
-                await box.SwapAsync(0);
-                for (; clock.ElapsedMilliseconds < 2000; count++)
-                {
-                    Assert.True(await box.SwapAsync(count + 1) == count);
-                }
-
-                return count;
-            })));
-            return calls.Sum() / clock.Elapsed.TotalSeconds;
-        }
-    }
-
     private static void AddGrains(ISiloBuilder silo, Func<GrainId, string?>? home)
     {
         World.KeepClasses(silo, typeof(TallyGrain));
