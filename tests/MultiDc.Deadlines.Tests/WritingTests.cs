@@ -102,6 +102,60 @@ public sealed class WritingTests(World world)
         Assert.Equal("b", await grain.ReadAsync());
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_clear_that_Orleans_skips_does_not_acknowledge_its_effects(bool isEvent)
+    {
+        var stream = world["us"].GetRequiredKeyedService<IStreamProvider>("events").GetStream<string>(StreamId.Create("cleared", "1"));
+        WriteEffect effect = isEvent ? stream.Event("cleared") : Deadline.After("expire", Hour);
+        var sent = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var release = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await grain.WriteAsync("first");
+        world.OnNextWrite(grain.StatePrefix, WriteFault.Custom(async send =>
+        {
+            sent.SetResult();
+            await release.Task;
+            return await send();
+        }));
+
+        await RefusedAsync<InconsistentStateException>("at the same time", grain.CallAsync(async states =>
+        {
+            var first = states.Main.ClearStateAsync();
+            await sent.Task;
+            var second = states.Main.ClearStateAsync(effect);
+            release.SetResult();
+            await first;
+            await second;
+        }));
+    }
+
+    [Fact]
+    public async Task A_write_whose_deadline_an_earlier_clear_has_removed_is_not_acknowledged()
+    {
+        await Assert.ThrowsAsync<InconsistentStateException>(() => grain.CallAsync(static states => Task.WhenAll(
+            states.Main.WriteStateAsync(),
+            states.Main.ClearStateAsync(Deadline.Cancel("expire")),
+            states.Main.WriteStateAsync(() => states.Main.State.Add("set"), Deadline.After("expire", Hour)))));
+    }
+
+    [Fact]
+    public async Task A_handler_does_not_see_a_change_whose_write_failed_before_the_activation_used_a_deadline()
+    {
+        await grain.WriteAsync("held", Deadline.After("expire", Hour));
+        await grain.DeactivateAsync();
+        world.OnNextWrite(grain.StatePrefix, WriteFault.Reject(RejectionReason.StoreFull));
+        await Assert.ThrowsAnyAsync<OrleansException>(() => grain.CallAsync(static states =>
+        {
+            states.Main.State.Add("paid");
+            return states.Main.WriteStateAsync();
+        }));
+
+        await world.AdvanceAsync(Hour);
+
+        Assert.Equal("held expire", await grain.ReadAsync());
+    }
+
     [Fact]
     public async Task Clearing_a_large_state_changes_only_the_deadlines_that_it_names()
     {

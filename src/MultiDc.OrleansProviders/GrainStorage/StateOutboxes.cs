@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using MultiDc.OrleansProviders.Deadlines.Hosting;
 using MultiDc.OrleansProviders.GlobalGrains;
 using MultiDc.OrleansProviders.GlobalGrains.Guard;
 using MultiDc.OrleansProviders.OrleansInternals;
@@ -35,9 +36,11 @@ internal sealed class StateOutboxes(IServiceProvider services, MultiDcStorageOpt
 
     public bool TakesDeadlines => takesDeadlines.Value;
 
-    /// <summary>Null until the activation first uses a deadline.</summary>
+    /// <summary>Null unless the grain can have deadlines. Its handler must also know of writes that failed before it first ran.</summary>
     public IStateOutbox? DeadlinesOf(IGrainContext? activation) =>
-        activation?.GetComponent<Ownership>()?.Deadlines is { } deadlines && TakesDeadlines ? deadlines : null;
+        activation is { GrainInstance: IDeadlineHandler } && activation.GetComponent<Ownership>() is not null && TakesDeadlines
+            ? DeadlineAccess.Of(activation)
+            : null;
 
     public IStateOutbox? Of<TState>(IGrainContext? activation) => Of(typeof(TState), activation);
 

@@ -1,5 +1,6 @@
 using MultiDc.OrleansStreams.Core;
 using MultiDc.OrleansStreams.Runtime;
+using Orleans.Storage;
 
 namespace MultiDc.OrleansStreams.Provider;
 
@@ -28,6 +29,7 @@ internal static class OutboxAccess
         var (_, outbox) = Open(events[0].Provider);
         outbox.AddAll(events.Select(Prepare));
         var generation = outbox.Generation;
+        var receipt = outbox.Receipt;
         try
         {
             await write();
@@ -44,6 +46,15 @@ internal static class OutboxAccess
             throw new InvalidOperationException(
                 "The state was written without its events, because its grain storage has no outbox. Use a MultiDc grain storage with the "
                 + "Application, Keyspace and connection of streams.");
+        }
+
+        // Orleans skips a clear that directly follows another one, which has then discarded these events.
+        if (!receipt.IsTaken)
+        {
+            outbox.Fail();
+            throw new InconsistentStateException(
+                "The events were not published, because another call has cleared or read the grain's state at the same time. "
+                + "Retry the call.");
         }
     }
 

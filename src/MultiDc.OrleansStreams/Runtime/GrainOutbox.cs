@@ -23,6 +23,7 @@ internal sealed class GrainOutbox(GrainId grain, ulong claim, StreamKeyspace key
     private int writesInProgress;
     private HashSet<string>? lockedStates;
     private HashSet<string>? failedStates;
+    private OutboxReceipt? receipt;
     private bool hasRefused;
     private bool isAbandoned;
     private bool mayCommitOutOfOrder;
@@ -37,6 +38,9 @@ internal sealed class GrainOutbox(GrainId grain, ulong claim, StreamKeyspace key
 
     /// <summary>Changes whenever the unwritten events are taken by a write or discarded.</summary>
     public long Generation { get; private set; }
+
+    /// <summary>Tells later whether a write has taken the events that are unwritten now.</summary>
+    public OutboxReceipt Receipt => receipt ??= new();
 
     /// <summary>The streams that have yet to take committed entries, and some that were used recently.</summary>
     private Dictionary<StreamName, OutboxNotifier> Notifiers => field ??= [];
@@ -201,6 +205,7 @@ internal sealed class GrainOutbox(GrainId grain, ulong claim, StreamKeyspace key
     {
         Unwritten.Clear();
         Generation++;
+        receipt = null;
     }
 
     private void Discard()
@@ -216,6 +221,7 @@ internal sealed class GrainOutbox(GrainId grain, ulong claim, StreamKeyspace key
     private async Task<StateETag> WriteWithEventsAsync(StateChange change, Func<StateChange, Task<StateETag>> write)
     {
         List<Entry> entries = [.. Unwritten];
+        receipt?.IsTaken = true;
         ClearUnwritten();
         mayCommitOutOfOrder |= ++writesInProgress > 1;
         try
@@ -308,4 +314,10 @@ internal sealed class GrainOutbox(GrainId grain, ulong claim, StreamKeyspace key
             Bytes = Events.Sum(static one => (long)one.Size);
         }
     }
+}
+
+/// <summary>See <see cref="GrainOutbox.Receipt"/>.</summary>
+internal sealed class OutboxReceipt
+{
+    public bool IsTaken { get; set; }
 }

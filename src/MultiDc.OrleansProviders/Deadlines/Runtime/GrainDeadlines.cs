@@ -18,6 +18,7 @@ internal sealed class GrainDeadlines(IDeadlineOwner owner, DeadlineTimers timers
 
     // These include the changes that are being written.
     private readonly List<DeadlineChange> unacknowledged = [];
+    private readonly HashSet<DeadlineChange> sent = new(ReferenceEqualityComparer.Instance);
     private readonly Dictionary<string, StoredDeadline> known = [];
     private readonly Dictionary<string, Run> runs = [];
     private readonly HashSet<string> failedStates = [];
@@ -82,6 +83,14 @@ internal sealed class GrainDeadlines(IDeadlineOwner owner, DeadlineTimers timers
         try
         {
             await write();
+
+            // Orleans skips a clear that directly follows another one.
+            if (!sent.IsSupersetOf(changes))
+            {
+                throw new InconsistentStateException(
+                    $"The deadlines of {owner.Grain} were not changed, because another call has cleared its state at the same time. "
+                    + "Retry the call.");
+            }
         }
         catch (Exception)
         {
@@ -91,6 +100,7 @@ internal sealed class GrainDeadlines(IDeadlineOwner owner, DeadlineTimers timers
         finally
         {
             Array.ForEach(changes, change => unacknowledged.Remove(change));
+            sent.ExceptWith(changes);
         }
     }
 
@@ -104,6 +114,7 @@ internal sealed class GrainDeadlines(IDeadlineOwner owner, DeadlineTimers timers
         }
 
         var taken = DeadlineChange.Merge(unwritten.Where(IsTaken));
+        sent.UnionWith(unwritten.Where(IsTaken));
         unwritten.RemoveAll(IsTaken);
         try
         {
@@ -139,7 +150,9 @@ internal sealed class GrainDeadlines(IDeadlineOwner owner, DeadlineTimers timers
     public void OnRead(string stateKey)
     {
         failedStates.Remove(stateKey);
-        if (unwritten.Exists(one => one.StateKey == stateKey && !one.Clears))
+
+        // An earlier write may have taken a change whose own write would now store the state without it.
+        if (unacknowledged.Exists(one => one.StateKey == stateKey && !one.Clears))
         {
             Fail();
         }
