@@ -114,13 +114,13 @@ public sealed class BackplaneTests(SharedSystem system)
     private IEnumerable<string> ClustersOf(string group) =>
         from push in pushes from message in push.Batch.Messages where message.Names.Contains(@group) select push.Cluster;
 
-    private void RecordPushes(ISiloBuilder silo) => silo.AddIncomingGrainCallFilter(call =>
+    private void RecordPushes(ISiloBuilder silo) => silo.AddIncomingGrainCallFilter(async call =>
     {
-        if (call.MethodName == "PushAsync" && call.Request.GetArgument(0) is Batch batch)
+        // After a stall, one batch can overtake another, and is then refused and sent again.
+        await call.Invoke();
+        if (call is { MethodName: "PushAsync", Result: true } && call.Request.GetArgument(0) is Batch batch)
         {
             pushes.Enqueue((call.TargetContext.ActivationServices.GetRequiredService<ILocalSiloDetails>().ClusterId, batch));
         }
-
-        return call.Invoke();
     });
 }

@@ -36,6 +36,20 @@ public sealed class QueueTests
     }
 
     [Fact]
+    public void A_send_to_one_client_waits_until_it_is_written_or_the_connection_is_closed()
+    {
+        var connection = ConnectStalledClient(new());
+        connection.Write(Outgoing.Of(Large));
+
+        var queued = connection.WriteAndWaitAsync(Outgoing.Of(Large));
+        Assert.False(queued.IsCompleted);
+
+        connection.Close(CloseReason.Slow);
+        Assert.True(queued.IsCompletedSuccessfully);
+        Assert.True(connection.WriteAndWaitAsync(Outgoing.Of(Large)).IsCompletedSuccessfully);
+    }
+
+    [Fact]
     public async Task A_client_owes_a_bounded_number_of_results_and_only_it_can_give_them()
     {
         var (results, connection) = (new ClientResults(), ConnectStalledClient(new()));

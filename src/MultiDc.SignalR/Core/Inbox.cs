@@ -75,7 +75,8 @@ internal sealed class Inbox(Guid self, Func<TimeSpan> clock, IInboxSink sink)
                 sink.StopWaitingFor(sender);
             }
 
-            if (now - source.HeardAt >= Limits.Memory)
+            // Other servers report a silent sender for that long, and a late report must not look like a new sender.
+            if (now - source.HeardAt >= 2 * Limits.Memory)
             {
                 sources.Remove(sender);
             }

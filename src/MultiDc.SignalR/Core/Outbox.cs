@@ -10,6 +10,9 @@ internal sealed class Outbox(Guid sender, long maxBytes = Limits.MaxSenderBytes)
 
     // For each slot, the number of the last discarded message that concerned it.
     private readonly long[] lastDiscarded = new long[Slots.Count];
+
+    // A cluster that returns after a partition has missed only what follows its last batch.
+    private readonly Dictionary<string, Lane> allLanes = [];
     private Lane[] lanes = [];
     private long oldest = 1;
     private TimeSpan latestAt;
@@ -48,8 +51,7 @@ internal sealed class Outbox(Guid sender, long maxBytes = Limits.MaxSenderBytes)
     }
 
     /// <summary>A new cluster gets all messages that are still kept, because its servers may have been running for a moment.</summary>
-    public void SetClusters(IEnumerable<string> clusters) =>
-        lanes = [.. clusters.Select(cluster => Array.Find(lanes, lane => lane.Cluster == cluster) ?? new(cluster))];
+    public void SetClusters(IEnumerable<string> clusters) => lanes = [.. clusters.Select(LaneOf)];
 
     public void Report(SilentSender[] silent) => Array.ForEach(lanes, lane => lane.Silent = silent);
 
@@ -75,6 +77,8 @@ internal sealed class Outbox(Guid sender, long maxBytes = Limits.MaxSenderBytes)
 
         return pushes;
     }
+
+    private Lane LaneOf(string cluster) => allLanes.GetValueOrDefault(cluster) ?? (allLanes[cluster] = new(cluster));
 
     // A send waits for every cluster that keeps up. So a lost cluster delays only the sends of the first few seconds.
     private void Complete(TimeSpan now)

@@ -8,6 +8,9 @@ namespace MultiDc.SignalR.Hubs;
 /// <summary>A hub message that any number of connections share.</summary>
 internal sealed record Outgoing(SerializedHubMessage Message, long Bytes)
 {
+    /// <summary>Completes when the message is written or its connection is closed. Null if no sender waits for that.</summary>
+    public TaskCompletionSource? Ended { get; init; }
+
     public static Outgoing Of(Payload[] payloads) => new(
         new([.. payloads.Select(static payload => new SerializedMessage(payload.Protocol, payload.Bytes))]),
         payloads.Sum(static payload => (long)payload.Bytes.Length));
@@ -37,6 +40,14 @@ internal sealed class LocalConnection(HubConnectionContext context, BackplaneMet
     /// <summary>Every slot that has concerned it. The lock of its <see cref="LocalHub"/> protects them.</summary>
     public HashSet<int> Slots { get; } = [];
 
+    /// <summary>Waits as SignalR's own sends do, so that a hub cannot outrun its caller's connection.</summary>
+    public Task WriteAndWaitAsync(Outgoing message)
+    {
+        var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Write(message with { Ended = ended });
+        return ended.Task;
+    }
+
     public void Write(Outgoing message)
     {
         bool isFull;
@@ -44,6 +55,7 @@ internal sealed class LocalConnection(HubConnectionContext context, BackplaneMet
         {
             if (isClosed)
             {
+                message.Ended?.TrySetResult();
                 return;
             }
 
@@ -61,6 +73,7 @@ internal sealed class LocalConnection(HubConnectionContext context, BackplaneMet
         if (isFull)
         {
             Close(CloseReason.Slow);
+            message.Ended?.TrySetResult();
         }
         else if (TaskScheduler.Current == TaskScheduler.Default && SynchronizationContext.Current is null)
         {
@@ -101,7 +114,11 @@ internal sealed class LocalConnection(HubConnectionContext context, BackplaneMet
         {
             var wasOpen = !isClosed;
             isClosed = true;
-            queue.Clear();
+            while (queue.TryDequeue(out var dropped))
+            {
+                dropped.Ended?.TrySetResult();
+            }
+
             Count(-queuedBytes);
             return wasOpen;
         }
@@ -120,6 +137,7 @@ internal sealed class LocalConnection(HubConnectionContext context, BackplaneMet
         for (var message = first; message is not null; message = TakeNext())
         {
             await context.WriteAsync(message.Message).ConfigureAwait(false);
+            message.Ended?.TrySetResult();
         }
     }
 

@@ -103,6 +103,12 @@ internal sealed partial class LocalServer(Sender answers, BackplaneMetrics metri
         {
             await answers.Enqueue(answer).ConfigureAwait(false);
         }
+        catch (BackplaneOverloadedException) when (answer.Kind == MessageKind.Result)
+        {
+            // The caller waits for a result without a timeout. Unfinished sends make room within seconds.
+            await Task.Delay(Limits.RetryPause).ConfigureAwait(false);
+            AnswerAsync(answer).Ignore();
+        }
         catch (Exception exception)
         {
             LogNotAnswered(logger, exception.Message);

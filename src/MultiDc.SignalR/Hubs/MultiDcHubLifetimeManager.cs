@@ -59,8 +59,8 @@ internal sealed class MultiDcHubLifetimeManager<THub>(
 
         // No size limit applies, because Blazor sends whole pages in this way.
         cancellationToken.ThrowIfCancellationRequested();
-        local.Write(Outgoing.Of(Serialize(new InvocationMessage(methodName, args), [local.Context.Protocol])));
-        return Task.CompletedTask;
+        var message = Outgoing.Of(Serialize(new InvocationMessage(methodName, args), [local.Context.Protocol]));
+        return local.WriteAndWaitAsync(message).WaitAsync(cancellationToken);
     }
 
     public override Task SendConnectionsAsync(

@@ -81,6 +81,28 @@ public sealed class RuleTests : IInboxSink
     }
 
     [Fact]
+    public void A_cluster_that_returns_has_missed_only_what_was_sent_while_it_was_gone()
+    {
+        var connectedAt = now;
+        Add("sports");
+        Push();
+        Read();
+        outbox.SetClusters(["east"]);
+        Add("news");
+        Push();
+        now += Limits.Patience;
+        Push();
+
+        outbox.SetClusters(["east", "west"]);
+        Push();
+        Read();
+
+        var loss = Assert.Single(losses);
+        Assert.True(loss.Affects(connectedAt, [SlotOf("news")]));
+        Assert.False(loss.Affects(connectedAt, [SlotOf("sports")]));
+    }
+
+    [Fact]
     public void A_sender_that_crashes_during_a_send_closes_nothing()
     {
         Push();

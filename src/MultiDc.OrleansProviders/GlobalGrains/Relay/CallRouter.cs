@@ -21,6 +21,7 @@ internal sealed class CallRouter(
 
     private int openCalls;
     private int sentOneWayCalls;
+    private int failedClusterCalls;
 
     public bool HasOpenCalls => Volatile.Read(ref openCalls) > 0;
 
@@ -199,16 +200,23 @@ internal sealed class CallRouter(
         var isDelivery = StreamGrains.IsDelivery(call.Request);
         var refusal = $"no silo of cluster '{cluster}' is running{(isDelivery ? " with MultiDc streams" : "")}";
 
-        // An application's calls to one grain take the same link, so that they seldom overtake each other.
+        // An application's calls to one grain take the same link, so that they seldom overtake each other. A failure changes the
+        // order, because during a deployment the first silo may lack the grain's interface.
+        var failures = Volatile.Read(ref failedClusterCalls);
         var others = isDelivery
             ? silo.View.HostsOf(StreamGrains.Type)[cluster].OrderBy(_ => silo.Random.Next())
-            : silo.View.Clusters[cluster].OrderBy(other => HashCode.Combine(other.Id, call.Target));
+            : silo.View.Clusters[cluster].OrderBy(other => HashCode.Combine(other.Id, call.Target, failures));
         foreach (var other in others)
         {
             RefuseIfRestored(call.Origin, call.Target);
             var attempt = await links.SendAsync(other, FrameKind.Call, call);
             if (attempt.Response is { } response)
             {
+                if (!isDelivery && response.Exception is not null)
+                {
+                    Interlocked.Increment(ref failedClusterCalls);
+                }
+
                 return response;
             }
 
