@@ -17,7 +17,7 @@ require_grain_waitaof() {
     folder=${XDG_CACHE_HOME:-$HOME/.cache}/multidc/redis-$version
     waitaof_redis=$folder/bin/redis-server
     [ ! -x "$waitaof_redis" ] || return 0
-    command -v micromamba >/dev/null || die $missing "grain-waitaof needs Redis 7.2 or later on the PATH, or micromamba to install it"
+    command -v micromamba >/dev/null || die $missing "WAITAOF needs Redis 7.2 or later on the PATH, or micromamba to install it"
     say "installing Redis $version from conda-forge"
     micromamba create --yes --quiet --prefix "$folder" --override-channels -c conda-forge "redis-server=$version" >&2 ||
         die $missing "Redis $version could not be installed from conda-forge"
@@ -74,6 +74,13 @@ start_grain_redis() {
 bench_grain_redis() { bench_grain_silos grain-redis "$@" --store-pid "$grain_redis_pid" --redis "$(address_in 1):$grain_redis_port"; }
 
 start_grain_waitaof() {
+    start_replicated_redis
+    start_grain_silos grain-waitaof ReplicatedRedis "$(replicated_redis)"
+}
+
+replicated_redis() { echo "$(address_in 1):11679"; }
+
+start_replicated_redis() {
     local n role=(--repl-diskless-sync-delay 0)
     waitaof_servers=()
     for n in 1 2 3; do
@@ -83,7 +90,6 @@ start_grain_waitaof() {
     done
 
     wait_for_server 60 "$started_pid" "$MULTIDC_LOCAL/grain-waitaof-store1/redis.log" both_redis_replicas_flush
-    start_grain_silos grain-waitaof ReplicatedRedis "$(address_in 1):11679"
 }
 
 both_redis_replicas_flush() {

@@ -64,6 +64,16 @@ start_postgres() {
     wait_for_server 60 "$started_pid" "$(postgres_folder 3)/postgres.log" standbys_are_synchronous
 }
 
+# start_orleans_database SQL-FILE...: with the tables of Orleans' grain storage, and those of the files.
+start_orleans_database() {
+    local file files=()
+    for file in "$root/infra/postgres/02-orleans.sql" "$@"; do files+=(-f "$file"); done
+    start_postgres
+    ask_primary comparison --single-transaction "${files[@]}" >/dev/null
+    # A plan that is prepared while a table is empty, as a queue is between turns, would scan the whole table under load.
+    ask_primary comparison -c "ALTER DATABASE comparison SET enable_seqscan = off"
+}
+
 standbys_are_synchronous() { [ "$(ask_primary postgres -c "SELECT count(*) FROM pg_stat_replication WHERE sync_state = 'quorum'")" = 2 ]; }
 
 bench_postgres() {

@@ -80,13 +80,6 @@ take_options() {
     done
 }
 
-start_queue_database() {
-    start_postgres
-    ask_primary comparison --single-transaction -f "$root/infra/postgres/02-orleans.sql" -f "$(realpath "$adonet_sql")" >/dev/null
-    # The queue is empty between turns, and a plan that is prepared then would scan the whole table under load.
-    ask_primary comparison -c "ALTER DATABASE comparison SET enable_seqscan = off"
-}
-
 # Starts the system's store, unless another variant has started it.
 add_system() {
     local pids connection store=${1%-tuned}
@@ -96,7 +89,7 @@ add_system() {
             connection="Gateways=dc1=127.0.0.1:21001,dc2=127.0.0.1:22001,dc3=127.0.0.1:23001;Datacenter=dc1;ClusterId=multidc-local"
             ;;
         adonet)
-            [ -n "${server_pids[postgres]:-}" ] || start_queue_database
+            [ -n "${server_pids[postgres]:-}" ] || start_orleans_database "$(realpath "$adonet_sql")"
             pids=${server_pids[postgres]}
             connection="$(postgres_connection 127.0.0.1 "$(postgres_port 1)");Maximum Pool Size=64;Max Auto Prepare=10"
             ;;

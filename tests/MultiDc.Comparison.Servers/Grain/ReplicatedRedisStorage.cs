@@ -10,11 +10,8 @@ namespace MultiDc.Comparison.Servers.Grain;
 internal sealed class ReplicatedRedisStorage(IGrainStorage inner, IDatabase database) : IGrainStorage
 {
     private const string InnerName = "redis";
-    private const int TimeoutMilliseconds = 4000;
 
-    private readonly Lock gate = new();
-    private Task latest = Task.CompletedTask;
-    private bool isLatestSent = true;
+    private readonly RedisReplication replication = new(database);
 
     public static ISiloBuilder AddAsDefault(ISiloBuilder silo, string connection)
     {
@@ -37,43 +34,12 @@ internal sealed class ReplicatedRedisStorage(IGrainStorage inner, IDatabase data
     public async Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
     {
         await inner.WriteStateAsync(stateName, grainId, grainState).ConfigureAwait(false);
-        await JoinNextWaitAsync().ConfigureAwait(false);
+        await replication.WaitAsync().ConfigureAwait(false);
     }
 
     public async Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
     {
         await inner.ClearStateAsync(stateName, grainId, grainState).ConfigureAwait(false);
-        await JoinNextWaitAsync().ConfigureAwait(false);
-    }
-
-    // WAITAOF blocks its connection, so writes share one. A command that is already sent may not cover this write.
-    private Task JoinNextWaitAsync()
-    {
-        lock (gate)
-        {
-            if (isLatestSent)
-            {
-                isLatestSent = false;
-                latest = WaitAfterAsync(latest);
-            }
-
-            return latest;
-        }
-    }
-
-    private async Task WaitAfterAsync(Task previous)
-    {
-        // The writes that joined the previous command report its failure.
-        await previous.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
-        lock (gate)
-        {
-            isLatestSent = true;
-        }
-
-        var flushed = (int[]?)await database.ExecuteAsync("WAITAOF", 1, 1, TimeoutMilliseconds).ConfigureAwait(false);
-        if (flushed is not [1, >= 1])
-        {
-            throw new TimeoutException("Redis' primary and one replica did not flush the write in time");
-        }
+        await replication.WaitAsync().ConfigureAwait(false);
     }
 }

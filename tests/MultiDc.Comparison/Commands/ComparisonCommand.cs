@@ -17,6 +17,7 @@ internal static class ComparisonCommand
         DotNextCommand.Create(),
         EtcdCommand.Create(),
         GrainCommand.Create(),
+        InterfacesCommand.Create(),
         KahunaCommand.Create(),
         LatencyCommand.Create(),
         PostgresCommand.Create(),

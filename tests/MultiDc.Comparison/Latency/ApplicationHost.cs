@@ -43,7 +43,8 @@ internal static class ApplicationHost
         return builder.Build();
     }
 
-    private static HostApplicationBuilder CreateBuilder(string application, string connection, Type[] classes)
+    /// <summary>A host that has only the given classes of the benchmarks' grains.</summary>
+    public static HostApplicationBuilder CreateBuilder(string application, string connection, Type[] classes)
     {
         var builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(new());
         builder.Configuration.AddCommandLine([$"MultiDc:Application={application}", $"ConnectionStrings:multidc={connection}"]);

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.DependencyInjection;
-using Orleans.Storage;
 
 namespace MultiDc.Comparison.Queries;
 
@@ -77,13 +76,8 @@ internal sealed class QueryRounds(IReadOnlyList<QuerySystem> systems, TextWriter
         await FillAsync(system, ManyOrdersGrain.Name, Many / 2, Many);
     }
 
-    private static Task FillAsync(QuerySystem system, string orders, int from, int to)
-    {
-        var storage = system.Services.GetRequiredKeyedService<IGrainStorage>("Default");
-        return Parallel.ForAsync(from, to, new ParallelOptions { MaxDegreeOfParallelism = 256 }, async (number, _) =>
-            await storage.WriteStateAsync(
-                orders, GrainId.Create(orders, $"{number}"), new GrainState<OrderState>(OrderState.Of($"c{number / OrdersOfCustomer}"))));
-    }
+    private static Task FillAsync(QuerySystem system, string orders, int from, int to) =>
+        system.FillAsync(orders, from, to, static number => $"c{number / OrdersOfCustomer}");
 
     private async Task<double> WriteAsync(QuerySystem system, string orders, bool changes)
     {

@@ -23,6 +23,15 @@ internal abstract class QuerySystem(string name, int port) : IAsyncDisposable
     /// <summary>Starts the silo without indexes.</summary>
     public Task StartAsync() => StartAsync(static _ => { });
 
+    /// <summary>Writes the states of numbered orders, without activating their grains.</summary>
+    public Task FillAsync(string orders, int from, int to, Func<int, string> customerOf)
+    {
+        var storage = Services.GetRequiredKeyedService<IGrainStorage>("Default");
+        return Parallel.ForAsync(from, to, new ParallelOptions { MaxDegreeOfParallelism = 256 }, async (number, _) =>
+            await storage.WriteStateAsync(
+                orders, GrainId.Create(orders, $"{number}"), new GrainState<OrderState>(OrderState.Of(customerOf(number)))));
+    }
+
     /// <summary>Prepares what <see cref="BuildAsync"/> must not be timed for.</summary>
     public virtual Task DeclareAsync(string orders) => Task.CompletedTask;
 
@@ -97,7 +106,7 @@ internal sealed class MultiDcQuerySystem(int port, Action<IServiceCollection> ad
     public override async Task<int> FindAsync(string orders, string customer)
     {
         var found = orders == ManyOrdersGrain.Name ? Queries.FindAsync(Many, customer) : Queries.FindAsync(Few, customer);
-        return await found.CountAsync();
+        return await found.CountAsync(order => order.State.Customer == customer);
     }
 
     public override async Task<int> ScanAsync(string customer) =>

@@ -30,7 +30,12 @@ internal sealed record ComparedCell(Cell Cell, IReadOnlyDictionary<string, IRead
             return null;
         }
 
-        var values = turns.Select(turn => figure(turn)!.Value).Order().ToArray();
+        return MedianOf(turns.Select(turn => figure(turn)!.Value));
+    }
+
+    public static double MedianOf(IEnumerable<double> figures)
+    {
+        var values = figures.Order().ToArray();
         return values.Length % 2 == 1 ? values[values.Length / 2] : (values[(values.Length / 2) - 1] + values[values.Length / 2]) / 2;
     }
 

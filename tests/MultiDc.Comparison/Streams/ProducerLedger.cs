@@ -3,8 +3,6 @@ namespace MultiDc.Comparison.Streams;
 /// <summary>Numbers the events of one producer, and records which of them have reached their handler, and when.</summary>
 internal sealed class ProducerLedger(TimeProvider time)
 {
-    private const int PayloadBytes = 256;
-
     private readonly Lock gate = new();
     private readonly HashSet<int> pending = [];
     private readonly List<double> milliseconds = [];
@@ -15,6 +13,8 @@ internal sealed class ProducerLedger(TimeProvider time)
 
     /// <summary>The handler waits for this task.</summary>
     public Task HandlerGate { get; init; } = Task.CompletedTask;
+
+    public int PayloadBytes { get; init; }
 
     public long LastArrival { get; private set; }
 

@@ -90,7 +90,7 @@ internal sealed class StreamTurn(StreamApplication application, StreamWorkload w
 
     private ProducerLedger AddLedger(Task handlerGate)
     {
-        var ledger = new ProducerLedger(time) { HandlerGate = handlerGate };
+        var ledger = new ProducerLedger(time) { HandlerGate = handlerGate, PayloadBytes = workload.PayloadBytes };
         application.Ledgers[ledger.Id] = ledger;
         return ledger;
     }

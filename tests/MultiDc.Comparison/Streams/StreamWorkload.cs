@@ -22,6 +22,8 @@ internal sealed record StreamWorkload(string Name, StreamOperation Operation)
     /// <summary>Orleans' providers run it too.</summary>
     public bool IsForPeers { get; init; }
 
+    public int PayloadBytes { get; init; } = 256;
+
     public bool SharesStream { get; init; }
 
     /// <summary>An extra producer fills a stream whose handler does not return until the turn is over.</summary>
