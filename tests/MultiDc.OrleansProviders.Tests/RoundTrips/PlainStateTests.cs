@@ -104,6 +104,8 @@ public sealed class PlainStateTests : ProviderTests
         AssertChecked(new List<DateTime> { Given.Noon });
         json = JsonWith(static settings => settings.Converters.Add(new UnixDateTimeConverter()));
         AssertChecked(new List<DateTime> { Given.Noon.AddTicks(1) });
+        json = JsonWith(static settings => settings.Converters.Add(new NullableCentsConverter()));
+        AssertChecked(new Priced(9.99m));
     }
 
     private static long AllocatedBy(Action action)
@@ -265,6 +267,19 @@ public sealed class PlainStateTests : ProviderTests
     internal sealed class Hiding : Line
     {
         public new string? Name { get; set; }
+    }
+
+    internal sealed record Priced(decimal Price);
+
+    private sealed class NullableCentsConverter : JsonConverter
+    {
+        public override bool CanConvert(Type objectType) => objectType == typeof(decimal?);
+
+        public override void WriteJson(JsonWriter writer, object? value, JsonSerializer serializer) =>
+            writer.WriteValue((decimal?)value * 100);
+
+        public override object ReadJson(JsonReader reader, Type objectType, object? existingValue, JsonSerializer serializer) =>
+            (decimal)(double)reader.Value! / 100;
     }
 
     private sealed class RoundingConverter : JsonConverter<double>

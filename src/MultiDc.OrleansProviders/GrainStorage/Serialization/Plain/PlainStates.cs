@@ -51,7 +51,7 @@ internal sealed class PlainStates(TypeShapes shapes, StateTypes types, Predicate
         Queue<Type> open = new(found);
         while (open.TryDequeue(out var type))
         {
-            if (!permitted.Contains(type) || Contracts.ConverterOf(type, shapes.Settings) is not null || PartsOf(type) is not { } parts)
+            if (!permitted.Contains(type) || HasConverter(type) || PartsOf(type) is not { } parts)
             {
                 return false;
             }
@@ -66,6 +66,11 @@ internal sealed class PlainStates(TypeShapes shapes, StateTypes types, Predicate
         return !IsScalar(state)
             && found.Where(static one => !IsScalar(one)).All(one => NewInstanceOf(one) is { } sample && readsBack(sample));
     }
+
+    // A constructor's argument is read as a nullable value, and so with the converter for that.
+    private bool HasConverter(Type type) => Contracts.ConverterOf(type, shapes.Settings) is not null
+        || (type.IsValueType && PlainScalars.Includes(type)
+            && Contracts.ConverterOf(typeof(Nullable<>).MakeGenericType(type), shapes.Settings) is not null);
 
     // Null if the type is not plain.
     private Type[]? PartsOf(Type type)
