@@ -36,6 +36,7 @@ internal sealed class KnownBugFile
     public const string Backups = "backups";
     public const string Grains = "grains";
     public const string Streams = "streams";
+    public const string Deadlines = "deadlines";
     public const string Availability = "availability";
     public const string Indexes = "indexes";
 
@@ -64,7 +65,8 @@ internal sealed class KnownBugFile
         Mistake = Take(said, "mistake");
         var shownBy = Take(said, "shown by").Split(' ', 2);
         (TestProject, TestFilter) = shownBy is [var project, var filter] ? (project, filter) : (null, null);
-        World = shownBy is [Registers or Transactions or Splits or Snapshots or Backups or Grains or Streams or Availability or Indexes]
+        World = shownBy
+            is [Registers or Transactions or Splits or Snapshots or Backups or Grains or Streams or Deadlines or Availability or Indexes]
             ? shownBy[0] : null;
         Seed = TakeSeed(said, "seed");
         FirstSeed = TakeSeed(said, "seeds from") ?? 1;
