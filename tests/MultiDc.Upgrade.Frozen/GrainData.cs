@@ -25,6 +25,7 @@ internal sealed class GrainData(IMultiDcClient client, HostApplicationBuilder bu
         new("ticks", StoreTicksAsync, ReadTicksAsync),
         new("index", StoreIndexedAsync, ReadIndexedAsync),
         new("stream", StoreParcelsAsync, ReadParcelsAsync),
+        new("deadline", StoreDeadlineAsync, ReadDeadlineAsync),
     ];
 
     public bool IsStoring => isStoring;
@@ -96,6 +97,16 @@ internal sealed class GrainData(IMultiDcClient client, HostApplicationBuilder bu
         await Expect.EventuallyAsync("a tick", () => Task.FromResult(Ticks.ContainsKey(name)), static hasTicked => hasTicked);
         return Ticks[name];
     }
+
+    private async Task<string> StoreDeadlineAsync(string name)
+    {
+        await (await StartAsync()).GetGrain<IHoldGrain>(name).HoldAsync();
+        return "expire at 2020-01-01 00:00:00Z";
+    }
+
+    // Reading the state does not run the deadline, so the silo must find it in the store.
+    private async Task<string> ReadDeadlineAsync(string name) => await Expect.EventuallyAsync(
+        "a deadline", (await StartAsync()).GetGrain<IHoldGrain>(name).ListAsync, static handled => handled != "");
 
     private async Task<string> StoreIndexedAsync(string name)
     {
