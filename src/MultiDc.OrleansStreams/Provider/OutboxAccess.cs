@@ -29,7 +29,7 @@ internal static class OutboxAccess
         var (_, outbox) = Open(events[0].Provider);
         outbox.AddAll(events.Select(Prepare));
         var generation = outbox.Generation;
-        var receipt = outbox.Receipt;
+        var ticket = outbox.Ticket;
         try
         {
             await write();
@@ -49,7 +49,7 @@ internal static class OutboxAccess
         }
 
         // Orleans skips a clear that directly follows another one, which has then discarded these events.
-        if (!receipt.IsTaken)
+        if (!ticket.IsTaken)
         {
             outbox.Fail();
             throw new InconsistentStateException(

@@ -23,7 +23,7 @@ internal sealed class GrainOutbox(GrainId grain, ulong claim, StreamKeyspace key
     private int writesInProgress;
     private HashSet<string>? lockedStates;
     private HashSet<string>? failedStates;
-    private OutboxReceipt? receipt;
+    private OutboxTicket? ticket;
     private bool hasRefused;
     private bool isAbandoned;
     private bool mayCommitOutOfOrder;
@@ -40,7 +40,7 @@ internal sealed class GrainOutbox(GrainId grain, ulong claim, StreamKeyspace key
     public long Generation { get; private set; }
 
     /// <summary>Tells later whether a write has taken the events that are unwritten now.</summary>
-    public OutboxReceipt Receipt => receipt ??= new();
+    public OutboxTicket Ticket => ticket ??= new();
 
     /// <summary>The streams that have yet to take committed entries, and some that were used recently.</summary>
     private Dictionary<StreamName, OutboxNotifier> Notifiers => field ??= [];
@@ -205,7 +205,7 @@ internal sealed class GrainOutbox(GrainId grain, ulong claim, StreamKeyspace key
     {
         Unwritten.Clear();
         Generation++;
-        receipt = null;
+        ticket = null;
     }
 
     private void Discard()
@@ -221,7 +221,7 @@ internal sealed class GrainOutbox(GrainId grain, ulong claim, StreamKeyspace key
     private async Task<StateETag> WriteWithEventsAsync(StateChange change, Func<StateChange, Task<StateETag>> write)
     {
         List<Entry> entries = [.. Unwritten];
-        receipt?.IsTaken = true;
+        ticket?.IsTaken = true;
         ClearUnwritten();
         mayCommitOutOfOrder |= ++writesInProgress > 1;
         try
@@ -316,8 +316,8 @@ internal sealed class GrainOutbox(GrainId grain, ulong claim, StreamKeyspace key
     }
 }
 
-/// <summary>See <see cref="GrainOutbox.Receipt"/>.</summary>
-internal sealed class OutboxReceipt
+/// <summary>See <see cref="GrainOutbox.Ticket"/>.</summary>
+internal sealed class OutboxTicket
 {
     public bool IsTaken { get; set; }
 }

@@ -103,6 +103,26 @@ public sealed class RuleTests : IInboxSink
     }
 
     [Fact]
+    public void A_gap_that_began_before_the_skipped_messages_spares_no_group()
+    {
+        Assert.True(router.TryAppend(new(Sender, 3, []) { Skipped = new(2, [SlotOf("news")]) }, now));
+        Read();
+
+        Assert.True(Assert.Single(losses).Affects(now, [SlotOf("sports")]));
+    }
+
+    [Fact]
+    public void A_gap_closes_a_later_connection_that_got_a_delayed_message_from_before_it()
+    {
+        Assert.True(router.TryAppend(new(Sender, 1, [new(MessageKind.Groups, "hub", ["news"])]), now));
+        Assert.True(router.TryAppend(new(Sender, 3, []) { AgeOfPrevious = TimeSpan.FromSeconds(10) }, now));
+        Read();
+
+        Assert.Equal(["news"], delivered);
+        Assert.True(Assert.Single(losses).Affects(connectedAt: now - TimeSpan.FromSeconds(5), [SlotOf("news")]));
+    }
+
+    [Fact]
     public void A_sender_that_crashes_during_a_send_closes_nothing()
     {
         Push();
