@@ -11,6 +11,7 @@ using MultiDc.Grains;
 using MultiDc.OrleansProviders;
 using MultiDc.OrleansStreams;
 using MultiDc.Server.Basics;
+using MultiDc.SignalR;
 using Orleans.Serialization.Invocation;
 
 namespace MultiDc.Server.Tests.Hosting;
@@ -31,7 +32,7 @@ internal sealed class RandomMessages(int seed)
     public static Assembly[] Product { get; } =
     [
         typeof(IMultiDcClient).Assembly, typeof(SiloCredential).Assembly,
-        typeof(GlobalGrainException).Assembly, typeof(MultiDcStreamException).Assembly,
+        typeof(GlobalGrainException).Assembly, typeof(MultiDcStreamException).Assembly, typeof(BackplaneOverloadedException).Assembly,
     ];
 
     /// <summary>All serializable types, and the types that Orleans generates for the arguments of calls.</summary>
