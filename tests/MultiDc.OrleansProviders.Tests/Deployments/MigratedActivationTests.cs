@@ -65,6 +65,7 @@ public sealed class MigratedActivationTests : TwoVersionTests, IGrainContextAcce
         protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) => targetMethod!.Name switch
         {
             "get_GrainId" => Given.Ada,
+            "get_GrainInstance" => null,
             "GetComponent" => components.GetValueOrDefault(args is [Type type] ? type : targetMethod.GetGenericArguments()[0]),
             "SetComponent" => components[targetMethod.GetGenericArguments()[0]] = args![0],
             _ => throw new NotSupportedException(targetMethod.Name),
